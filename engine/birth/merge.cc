@@ -18,7 +18,7 @@ bool Merge::GivesWay(Rank first, Rank second) {
   const ClusterUse::Stake stake = first.use.stake;
   if ((stake == kAbandoned) != (second.use.stake == kAbandoned))
     return stake == kAbandoned;
-  if (stake == kProtected) return false;
+  if (stake == kProtected || stake == kSuccessor) return false;
   if (stake == kNothing && second.use.stake == kProtected) return true;
   if (first.use.age == 0 || second.use.age == 0) first.use = second.use = {};
   // Whatever its size, a newcomer has nothing to lose.

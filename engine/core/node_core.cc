@@ -123,6 +123,24 @@ bool NodeCore::MayBeNewcomer() const {
          table().succession().welcome == 0;
 }
 
+bool NodeCore::HasReplaced(ClusterId other) const {
+  return absl::c_any_of(predecessors, [other](const Predecessor& lost) {
+    return lost.cluster == other;
+  });
+}
+
+void NodeCore::AddPredecessor(const Predecessor& lost) {
+  if (identity.cluster.IsNone() || lost.cluster.IsNone() ||
+      lost.cluster == identity.cluster)
+    return;
+  for (Predecessor& known : predecessors) {
+    if (known.cluster != lost.cluster) continue;
+    if (known.member.IsNone()) known.member = lost.member;
+    return;
+  }
+  if (predecessors.size() < Memory::kPastMax) predecessors.push_back(lost);
+}
+
 uint64_t NodeCore::WallClock(FastInstant at) const {
   return std::min(static_cast<uint64_t>(wall_offset) +
                       static_cast<uint64_t>(at.nanoseconds()),

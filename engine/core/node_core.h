@@ -115,6 +115,8 @@ struct NodeCore {
   // as the node knows, it has one voter, and neither follows a lost cluster nor
   // has taken in another.
   bool MayBeNewcomer() const;
+  bool HasReplaced(ClusterId other) const;
+  void AddPredecessor(const Predecessor& lost);
   // No session may open yet, by this node's copy of the table.
   bool IsClosed() const {
     return consensus.TimeAt(now.slow) < table().opens_at();
@@ -162,6 +164,8 @@ struct NodeCore {
   NodeId served_by;
   // Set once this node knows that its cluster has ended for another (B12).
   std::optional<ClusterEnded> ended;
+  // What this cluster has replaced, as far as this node knows (B17).
+  std::vector<Predecessor> predecessors;
   Turn turn;
   NodeStats stats;
   Roster roster;

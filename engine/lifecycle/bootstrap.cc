@@ -195,8 +195,12 @@ void Bootstrap::IntroduceSeeker(NodeCore& core, const Metadata& metadata) {
     introduction.ended = metadata.memory().cluster;
     introduction.is_lost = metadata.memory().is_lost;
     // Others may look for one of these. Who does, and asks, is answered.
-    if (!metadata.memory().past.empty()) {
-      const ClusterId last = metadata.memory().past.back().cluster;
+    const std::vector<PastCluster>& past = metadata.memory().past;
+    const auto joined = std::find_if(
+        past.rbegin(), past.rend(),
+        [](const PastCluster& before) { return !before.votes.ids.empty(); });
+    if (joined != past.rend()) {
+      const ClusterId last = joined->cluster;
       if (const VotingRecord* const votes =
               metadata.FindPastVotes(core, last)) {
         introduction.sought = last;
@@ -343,7 +347,7 @@ bool Bootstrap::FoundByOrder(NodeCore& core, Metadata& metadata) {
   // A member that never took part remembers it from now on, so that it does not
   // take its own cluster for the first.
   metadata.mutable_memory().GoTo(lost_by_order_);
-  metadata.mutable_memory().is_lost = true;
+  metadata.mutable_memory().DeclareLost();
   // It may have been down while others went on, and nobody is asked.
   metadata.AssumeUnknownGrants(core);
   if (core.phase == Phase::kMember) return true;

@@ -150,6 +150,7 @@ bool LossRecovery::RecoverWithoutOrder(NodeCore& core, Metadata& metadata,
     metadata.AssumeUnknownGrants(core);
     bootstrap.NoteEnd(core, metadata, metadata.memory().cluster,
                       /*is_lost=*/true);
+    metadata.mutable_memory().DeclareLost();
   }
   bootstrap.BeginWithMost();
   return false;

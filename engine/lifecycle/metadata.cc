@@ -24,6 +24,26 @@ uint64_t TokensAhead(const TokenClock& clock, uint64_t heard, uint64_t step) {
                     kGrantsAhead * step);
 }
 
+void RecallPredecessors(const Memory& memory, NodeCore& core) {
+  for (const PastCluster& before : memory.past) {
+    if (!before.is_replaced()) continue;
+    const std::vector<NodeId>& ids = memory.FindVotes(before.cluster)->ids;
+    core.AddPredecessor({before.cluster, ids.empty() ? NodeId() : ids.back()});
+  }
+}
+
+// Only a founder passes on what it knows, because a member that joins may come
+// from an unrelated cluster (B17). Only a founder's identity has a quarantine.
+void InheritPredecessors(const Memory& memory, NodeCore& core) {
+  if (!memory.is_lost || core.identity.quarantine == absl::ZeroDuration())
+    return;
+  RecallPredecessors(memory, core);
+  if (core.predecessors.empty()) return;
+  for (const auto& [id, fact] : core.membership.others()) {
+    if (fact.state <= MemberState::kSuspect) core.IntroduceTo(fact.address);
+  }
+}
+
 }  // namespace
 
 Metadata::Metadata(const NodeCore& core)
@@ -57,8 +77,14 @@ void Metadata::NoteMemory(NodeCore& core, uint64_t founders) {
   bool has_news = false;
   if (takes_part && (memory_.cluster != core.identity.cluster ||
                      !memory_.remembers_cluster() || memory_.has_no_votes())) {
+    InheritPredecessors(memory_, core);
     memory_.GoTo(core.identity.cluster);
     has_news = true;
+  }
+  if (memory_.cluster == core.identity.cluster) {
+    RecallPredecessors(memory_, core);
+    for (const Predecessor& lost : core.predecessors)
+      has_news |= memory_.NoteReplaced(lost.cluster);
   }
   // Once it acknowledges entries a leader may make it a voter, and it may end
   // before it hears so.

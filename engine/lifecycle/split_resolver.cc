@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <variant>
 
@@ -25,13 +26,6 @@ constexpr size_t kEndsSeenMax = 8;
 // How often a cluster that does not merge is contacted, so that it stays
 // reported.
 constexpr absl::Duration kVisitInterval = absl::Seconds(2);
-
-// Where the sender listens, as far as that is proven. To other processes of one
-// machine the kernel may send from another address than the one at which the
-// sender listens: 127.0.0.1 for 127.0.1.1.
-Address ListenerOf(const Origin& origin) {
-  return origin.is_local ? origin.claimed : origin.SourceListener();
-}
 
 ClusterId SenderOf(const MergeQuestion& question) { return question.guest; }
 ClusterId SenderOf(const MergeAnswer& answer) { return answer.host; }
@@ -78,8 +72,9 @@ bool SplitResolver::MeetOtherCluster(
   if (!names_us && !envelope.to.IsNone()) return false;
   const bool is_led = message.is_led && !HasSeenEnd(envelope.cluster);
   if (is_led && names_us && !monitor.MayBeLed(core)) {
+    if (core.HasReplaced(envelope.cluster)) return false;
     if (MayGiveUp(core, monitor, message)) return true;
-    newcomer_ = {envelope.cluster, ListenerOf(origin), core.now.slow};
+    newcomer_ = {envelope.cluster, origin.ProvenListener(), core.now.slow};
     if (core.options.on_split != OnSplit::kAlarm) return false;
   }
   if (is_led && names_us) MeetLedCluster(core, envelope, message, origin);
@@ -107,7 +102,7 @@ SplitResolver::Newcomer SplitResolver::FindNewcomer(
 void SplitResolver::MeetLedCluster(NodeCore& core, const Envelope& envelope,
                                    const PushPull& message,
                                    const Origin& origin) {
-  const Address address = ListenerOf(origin);
+  const Address address = origin.ProvenListener();
   NoteContact(core, envelope.cluster,
               {.id = envelope.from,
                .address = address,
@@ -173,6 +168,7 @@ void SplitResolver::OnClusterMet(NodeCore& core, NodeId from,
   const bool is_another = !met.cluster.IsNone() &&
                           met.cluster != core.identity.cluster &&
                           !HasSeenEnd(met.cluster);
+  if (is_another && met.is_successor) return core.IntroduceTo(met.address);
   if (!is_another || (!core.consensus.leads() && from != core.leader())) return;
   Merge::Contact contact = {
       .id = from, .is_of_ours = true, .address = met.address};
@@ -204,6 +200,9 @@ Merge::Standing SplitResolver::StandingBeside(const NodeCore& core,
   if (other == order_.into && core.now.slow < order_.until) {
     ours.voters = 0;
     ours.use = {.age = 1, .stake = Stake::kAbandoned};
+  } else if (core.HasReplaced(other)) {
+    ours.voters = limits::kVotersMax;
+    ours.use = {.is_used = true, .age = UINT8_MAX, .stake = Stake::kSuccessor};
   }
   return ours;
 }
@@ -256,7 +255,7 @@ bool SplitResolver::TakeFromOtherLeader(NodeCore& core, RequestRouter& router,
     // have come.
     NoteContact(core, envelope.cluster,
                 {.id = envelope.from,
-                 .address = ListenerOf(origin),
+                 .address = origin.ProvenListener(),
                  .met = core.now.slow,
                  .is_protected = words.use.stake == Stake::kProtected});
     if (core.consensus.leads()) {
@@ -329,6 +328,10 @@ void SplitResolver::Decide(NodeCore& core, RequestRouter& router,
   const Merge::Standing ours = StandingBeside(core, answer.host);
   const std::optional<EndCluster> end = merge_.Receive(ours, answer);
   if (!end.has_value()) return;
+  // That rank is for older releases. SuccessorClaims checks the claim.
+  if (answer.use.stake == Stake::kSuccessor &&
+      ours.use.stake != Stake::kAbandoned)
+    return;
   if (ours.use.stake == Stake::kNothing) {
     // The first value may be on its way into the log, ahead of the end.
     router.FlushRequests(core);
@@ -422,7 +425,7 @@ void SplitResolver::OnClusterEnded(NodeCore& core, NodeId from,
   const auto member = core.membership.others().find(from);
   const bool is_itself = origin.on_stream &&
                          member != core.membership.others().end() &&
-                         member->second.address == ListenerOf(origin);
+                         member->second.address == origin.ProvenListener();
   // Everybody may become a member. Only leaders say so, and they are voters; a
   // member without the log knows none.
   const bool may_say = core.consensus.configuration().voters.empty() ||

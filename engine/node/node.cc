@@ -111,6 +111,7 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
     if (node.core_.options.force_bootstrap ||
         (memory.is_lost && memory.votes.ids.empty())) {
       memory.is_lost = true;
+      if (node.core_.options.force_bootstrap) memory.DeclareLost();
       node.metadata_.AssumeUnknownGrants(node.core_);
     }
     node.bootstrap_.BeginToSeek(

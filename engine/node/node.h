@@ -33,6 +33,7 @@
 #include "engine/lifecycle/loss_recovery.h"
 #include "engine/lifecycle/metadata.h"
 #include "engine/lifecycle/split_resolver.h"
+#include "engine/lifecycle/successor_claims.h"
 #include "engine/lifecycle/value_restore.h"
 #include "engine/locks/lock_table.h"
 #include "engine/membership/membership.h"
@@ -239,11 +240,13 @@ class Node {
   void CountUndecodable(const absl::Status& error);
   void HearProfile(const Envelope& envelope, const Origin& origin);
   bool Admit(const Envelope& envelope, const Speaker& speaker, Origin& origin);
+  void HearOtherCluster(const Envelope& envelope, const Origin& origin);
   void Dispatch(Envelope&& envelope, const Origin& origin);
   bool IsOfLatestProcess(const Envelope& envelope, const Origin& origin);
   void GiveUpOldId(const Origin& origin);
   void NoteFormerVoter(NodeId from, const PushPull& list);
   void GoOver();
+  void JoinSuccessor(ClusterId successor, const Address& address);
   void StartOver(ClusterDissolved::Reason reason, ClusterId other,
                  const Address& hint);
 
@@ -261,6 +264,7 @@ class Node {
   Sender sender_;
   Admission admission_;
   SplitResolver resolver_;
+  SuccessorClaims claims_;
   Metadata metadata_;
   Departure departure_;
   Bootstrap bootstrap_;

@@ -30,6 +30,9 @@ std::string DissolutionInWords(ClusterDissolved::Reason reason,
       return absl::StrCat("this cluster has ended for ", other.ToShortString());
     case ClusterDissolved::Reason::kOrdered:
       return "an administrator says that its voters are gone";
+    case ClusterDissolved::Reason::kReplaced:
+      return absl::StrCat("cluster ", other.ToShortString(),
+                          " has replaced this one");
     case ClusterDissolved::Reason::kAbandoned:
       return absl::StrCat("an administrator sends it to ",
                           other.ToShortString());
@@ -282,23 +285,34 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
       return true;
     case Admission::Verdict::kClusterToJoin:
       return !resolver_.HasSeenEnd(envelope.cluster) &&
+             !memory().HasReplaced(envelope.cluster) &&
              bootstrap_.AdmitFromOtherCluster(core_, metadata_, monitor_,
                                               admission_, envelope, origin);
     case Admission::Verdict::kOtherCluster:
-      if (resolver_.TakeFromOtherLeader(core_, router_, envelope, origin)) {
-        return false;
-      }
-      ++core_.stats.other_cluster;
-      if (list != nullptr &&
-          resolver_.MeetOtherCluster(core_, monitor_, admission_, envelope,
-                                     *list, origin)) {
-        StartOver(ClusterDissolved::Reason::kOtherHasLeader, envelope.cluster,
-                  origin.SourceListener());
-        admission_.AskToJoin(core_, origin);
-      }
+      HearOtherCluster(envelope, origin);
       return false;
   }
   return false;
+}
+
+void Node::HearOtherCluster(const Envelope& envelope, const Origin& origin) {
+  if (resolver_.TakeFromOtherLeader(core_, router_, envelope, origin)) return;
+  ++core_.stats.other_cluster;
+  switch (claims_.Hear(core_, admission_, envelope, origin)) {
+    case SuccessorClaims::Verdict::kReplaced:
+      return JoinSuccessor(envelope.cluster, origin.ProvenListener());
+    case SuccessorClaims::Verdict::kUndecided:
+      return;
+    case SuccessorClaims::Verdict::kUnrelated:
+      break;
+  }
+  const auto* const list = std::get_if<PushPull>(&envelope.message);
+  if (list != nullptr && resolver_.MeetOtherCluster(core_, monitor_, admission_,
+                                                    envelope, *list, origin)) {
+    StartOver(ClusterDissolved::Reason::kOtherHasLeader, envelope.cluster,
+              origin.SourceListener());
+    admission_.AskToJoin(core_, origin);
+  }
 }
 
 void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
@@ -318,6 +332,8 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
       Overloaded{
           [&](PushPull&& m) {
             resolver_.NoteMemberAt(origin.claimed);
+            for (const Predecessor& lost : m.predecessors)
+              core_.AddPredecessor(lost);
             if (m.sought == core_.identity.cluster &&
                 core_.phase == Phase::kMember) {
               std::optional<PushPull> answer;
@@ -458,6 +474,18 @@ void Node::GoOver() {
   StartOver(ClusterDissolved::Reason::kAgreed, ended.successor, ended.address);
 }
 
+// B17. This needs no quorum, because the successor never ends for this cluster.
+void Node::JoinSuccessor(ClusterId successor, const Address& address) {
+  const ClusterId replaced = core_.identity.cluster;
+  SuccessorClaims::TellMembers(core_, successor, address);
+  resolver_.RememberEnd(replaced);
+  metadata_.RememberSuccessor(core_,
+                              {.successor = successor, .address = address});
+  if (memory().cluster == successor)
+    metadata_.mutable_memory().NoteReplaced(replaced);
+  StartOver(ClusterDissolved::Reason::kReplaced, successor, address);
+}
+
 // Forgets the cluster and takes another id: no process speaks under an id whose
 // promises it has forgotten (engine/README.md, D1).
 void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
@@ -515,6 +543,8 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   core_.served_by = NodeId();
   resolver_ = SplitResolver(resolver_.ends_seen());
   core_.ended.reset();
+  core_.predecessors.clear();
+  claims_ = SuccessorClaims();
   bootstrap_.SeekAgain(core_, metadata_, other);
   admission_.StartOver(core_.now.slow);
   if (!metadata_.is_saved()) core_.consensus.RequestSave();

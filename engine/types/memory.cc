@@ -108,11 +108,45 @@ void Memory::GoTo(ClusterId next) {
     }
     cluster = next;
     votes = std::move(there);
+    for (PastCluster& before : past) before.is_over &= !before.is_lost;
   }
+  std::erase_if(past, [next](const PastCluster& before) {
+    return before.cluster == next;
+  });
   has_given_up = false;
   has_left = false;
   is_over = false;
   is_lost = false;
+}
+
+bool Memory::NoteReplaced(ClusterId predecessor) {
+  for (PastCluster& before : past) {
+    if (before.cluster != predecessor) continue;
+    const bool is_news = !before.is_replaced();
+    before.is_over = before.is_lost = true;
+    return is_news;
+  }
+  if (past.size() == kPastMax) {
+    const auto oldest = absl::c_find_if_not(
+        past, [](const PastCluster& before) { return before.is_replaced(); });
+    if (oldest == past.end()) return false;
+    past.erase(oldest);
+  }
+  past.push_back({.cluster = predecessor, .is_over = true, .is_lost = true});
+  return true;
+}
+
+void Memory::DeclareLost() {
+  is_lost = true;
+  if (!cluster.IsNone())
+    AddPast({.cluster = cluster, .is_over = true, .is_lost = true}, past);
+}
+
+// A successor that has ended by itself is in nobody's way.
+bool Memory::HasReplaced(ClusterId other) const {
+  const PastCluster* const before = FindPast(other);
+  return before != nullptr && before->is_replaced() && other != cluster &&
+         (remembers_cluster() || FindPast(cluster) != nullptr);
 }
 
 void Memory::AddTo(Fingerprint& hash) const {

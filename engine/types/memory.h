@@ -49,6 +49,11 @@ struct PastCluster {
   bool is_over = false;
   bool is_lost = false;
 
+  // It was declared lost, and Memory::cluster has replaced it
+  // (engine/birth/README.md, B17). Both flags together say so, because older
+  // releases keep them, and read them as a loss.
+  bool is_replaced() const { return is_over && is_lost; }
+
   friend bool operator==(const PastCluster&, const PastCluster&) = default;
 };
 
@@ -124,8 +129,16 @@ struct Memory {
   // This process may have a vote in `where`, under `id`. True if there is
   // something to save. REQUIRES: `where` is not none.
   bool NoteId(ClusterId where, NodeId id);
-  // Remembers `next` as the cluster that there is.
+  // Remembers `next` as the cluster that there is. What another cluster has
+  // replaced, `next` has not.
   void GoTo(ClusterId next);
+  // `cluster` has replaced `predecessor`. True if there is something to save.
+  bool NoteReplaced(ClusterId predecessor);
+  // An administrator says that `cluster` is lost, so the next cluster that this
+  // node bootstraps replaces it. Until then it is among `past`, too.
+  void DeclareLost();
+  // Whether this node must not go back to `other`.
+  bool HasReplaced(ClusterId other) const;
   // Another process may yet vote under the ids that are remembered here, so
   // they prove nothing.
   void ForgetVotes() {

@@ -185,6 +185,7 @@ struct ClusterDissolved {
     kRecovers,        // most founders are there, and no majority is
     kOldState,        // a later process has promised more under this node's id
     kAbandoned,       // DissolutionOrdered, without a leader
+    kReplaced,        // it was declared lost, and `other` is its successor
   };
   ClusterId cluster;
   Reason reason = Reason::kNobodyLeads;

@@ -33,6 +33,12 @@ struct Origin {
   Address SourceListener() const {
     return {.ip = source.ip, .port = claimed.port};
   }
+  // Where the sender listens, as far as that is proven. To other processes of
+  // one machine the kernel may send from another address than the one at which
+  // the sender listens: 127.0.0.1 for 127.0.1.1.
+  Address ProvenListener() const {
+    return is_local ? claimed : SourceListener();
+  }
 };
 
 }  // namespace cachalot

@@ -11,6 +11,10 @@ std::vector<MemberFact> ReadFacts(
   return reader.Tables(facts, limits::kMembersMax, "facts");
 }
 
+Predecessor ToPredecessor(const wire::Predecessor& lost) {
+  return {ToId<ClusterId>(&lost.cluster()), ToId<NodeId>(&lost.member())};
+}
+
 }  // namespace
 
 Offset<wire::MemberFact> ToTable(Writer& writer, const MemberFact& fact) {
@@ -114,6 +118,10 @@ Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {
   const auto votes = push_pull.votes == VotingRecord()
                          ? Offset<wire::VotingRecord>(0)
                          : ToTable(writer, push_pull.votes);
+  const auto predecessors =
+      writer.Structs(push_pull.predecessors, [](const Predecessor& lost) {
+        return wire::Predecessor(ToWire(lost.cluster), ToWire(lost.member));
+      });
   return wire::CreatePushPull(
       writer.builder(), push_pull.is_reply, push_pull.is_join,
       push_pull.token_base.number(), founders, members, push_pull.is_led, name,
@@ -121,33 +129,37 @@ Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {
       UnlessNone(push_pull.sought, sought), votes,
       absl::ToInt64Nanoseconds(push_pull.session_ttl_max),
       push_pull.founds_by_order, push_pull.knows_predecessor,
-      push_pull.is_newcomer, push_pull.has_opened, push_pull.is_protected);
+      push_pull.is_newcomer, push_pull.has_opened, push_pull.is_protected,
+      predecessors);
 }
 
 PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
-  return {.is_reply = push_pull.is_reply(),
-          .is_join = push_pull.is_join(),
-          .token_base = reader.Token(push_pull.token_base()),
-          .is_led = push_pull.is_led(),
-          .founders = reader.Texts(push_pull.founders(), limits::kVotersMax,
-                                   limits::kNameBytesMax, "founders"),
-          .is_first = push_pull.is_first(),
-          .ended = ToId<ClusterId>(push_pull.ended()),
-          .is_lost = push_pull.is_lost(),
-          .sought = ToId<ClusterId>(push_pull.sought()),
-          .votes = push_pull.votes() == nullptr
-                       ? VotingRecord()
-                       : FromTable(reader, *push_pull.votes()),
-          .session_ttl_max = reader.UpToTtlMax(push_pull.session_ttl_max_ns(),
-                                               "session_ttl_max"),
-          .founds_by_order = push_pull.founds_by_order(),
-          .knows_predecessor = push_pull.knows_predecessor(),
-          .is_newcomer = push_pull.is_newcomer(),
-          .has_opened = push_pull.has_opened(),
-          .is_protected = push_pull.is_protected(),
-          .members = ReadFacts(reader, push_pull.members()),
-          .cluster_name = reader.Text(push_pull.cluster_name(),
-                                      limits::kNameBytesMax, "cluster_name")};
+  return {
+      .is_reply = push_pull.is_reply(),
+      .is_join = push_pull.is_join(),
+      .token_base = reader.Token(push_pull.token_base()),
+      .is_led = push_pull.is_led(),
+      .founders = reader.Texts(push_pull.founders(), limits::kVotersMax,
+                               limits::kNameBytesMax, "founders"),
+      .is_first = push_pull.is_first(),
+      .ended = ToId<ClusterId>(push_pull.ended()),
+      .is_lost = push_pull.is_lost(),
+      .sought = ToId<ClusterId>(push_pull.sought()),
+      .votes = push_pull.votes() == nullptr
+                   ? VotingRecord()
+                   : FromTable(reader, *push_pull.votes()),
+      .session_ttl_max =
+          reader.UpToTtlMax(push_pull.session_ttl_max_ns(), "session_ttl_max"),
+      .founds_by_order = push_pull.founds_by_order(),
+      .knows_predecessor = push_pull.knows_predecessor(),
+      .is_newcomer = push_pull.is_newcomer(),
+      .has_opened = push_pull.has_opened(),
+      .is_protected = push_pull.is_protected(),
+      .predecessors = reader.Structs(push_pull.predecessors(), Memory::kPastMax,
+                                     "predecessors", ToPredecessor),
+      .members = ReadFacts(reader, push_pull.members()),
+      .cluster_name = reader.Text(push_pull.cluster_name(),
+                                  limits::kNameBytesMax, "cluster_name")};
 }
 
 }  // namespace cachalot::codec

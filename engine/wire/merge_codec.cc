@@ -21,10 +21,10 @@ ClusterUse ReadUse(Reader& reader, const Table& table) {
 }  // namespace
 
 Offset<wire::ClusterMet> ToTable(Writer& writer, const ClusterMet& met) {
-  return wire::CreateClusterMet(writer.builder(),
-                                UnlessNone(met.cluster, ToWire(met.cluster)),
-                                UnlessNone(met.address, ToWire(met.address)),
-                                met.is_protected, met.is_chosen);
+  return wire::CreateClusterMet(
+      writer.builder(), UnlessNone(met.cluster, ToWire(met.cluster)),
+      UnlessNone(met.address, ToWire(met.address)), met.is_protected,
+      met.is_chosen, met.is_successor);
 }
 
 Offset<wire::MergeQuestion> ToTable(Writer& writer,
@@ -56,7 +56,8 @@ ClusterMet FromTable(Reader& /*reader*/, const wire::ClusterMet& met) {
   return {.cluster = ToId<ClusterId>(met.cluster()),
           .address = ToAddress(met.address()),
           .is_protected = met.is_protected(),
-          .is_chosen = met.is_chosen()};
+          .is_chosen = met.is_chosen(),
+          .is_successor = met.is_successor()};
 }
 
 MergeQuestion FromTable(Reader& reader, const wire::MergeQuestion& question) {

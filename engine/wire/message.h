@@ -85,6 +85,16 @@ struct Gossip {
   friend bool operator==(const Gossip&, const Gossip&) = default;
 };
 
+// A cluster that was declared lost, and that the sender's cluster has replaced
+// (engine/birth/README.md, B17).
+struct Predecessor {
+  ClusterId cluster;
+  // An id that a member of the sender's cluster had there; may be none.
+  NodeId member;
+
+  friend bool operator==(const Predecessor&, const Predecessor&) = default;
+};
+
 // The whole list of members, on a stream. The only message that is also
 // exchanged with strangers: with it a node without a cluster introduces itself
 // to a seed, and members of two clusters learn of each other.
@@ -124,6 +134,7 @@ struct PushPull {
   bool has_opened = false;
   // To a member of another cluster: ClusterUse::Stake::kProtected.
   bool is_protected = false;
+  std::vector<Predecessor> predecessors;  // at most Memory::kPastMax
   std::vector<MemberFact> members;
   std::string cluster_name;  // the sender's NodeOptions::cluster
 
@@ -170,6 +181,8 @@ struct ClusterMet {
   Address address;            // where the other member listens
   bool is_protected = false;  // as in PushPull
   bool is_chosen = false;     // to the leader: DissolutionOrdered
+  // The sender goes there, because that cluster has replaced this one.
+  bool is_successor = false;
 
   friend bool operator==(const ClusterMet&, const ClusterMet&) = default;
 };
@@ -181,6 +194,7 @@ struct ClusterUse {
     kNothing,    // it ends for a protected cluster
     kProtected,  // it does not end
     kAbandoned,  // DissolutionOrdered
+    kSuccessor,  // it has replaced the other cluster
   };
 
   bool is_used = false;  // it has a lock or a value

@@ -272,9 +272,9 @@ Answer NodeDriver::Recover(bool is_confirmed) {
       is_confirmed ? "bootstraps" : "would bootstrap",
       " a new one, which grants locks after ",
       absl::FormatDuration(absl::Trunc(wait, absl::Milliseconds(100))),
-      ". The other members join it. Do not restart a majority of the old "
-      "voters with their logs: they would resume the old cluster, and this "
-      "member could then join that one.\n",
+      ". The other members join it, also those that return later: if the old "
+      "cluster still works elsewhere, it then ends, and its later values are "
+      "orphaned.\n",
       DescribeKeptValues(node, saved_at()));
   if (!node.FindUpgrade().pending.empty()) {
     absl::StrAppend(&answer.text,

@@ -120,6 +120,8 @@ absl::string_view InWords(ClusterDissolved::Reason reason) {
     case ClusterDissolved::Reason::kAgreed:
       return "two clusters have met, and this one has agreed to end, by "
              "--on-split or by `cachalot dissolve`";
+    case ClusterDissolved::Reason::kReplaced:
+      return "it was declared lost, and the other cluster has replaced it";
     case ClusterDissolved::Reason::kAbandoned:
       return "an administrator ran `cachalot dissolve` at this member";
   }

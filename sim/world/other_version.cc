@@ -36,6 +36,7 @@ std::string AsRelease0100(const std::string& bytes) {
   std::visit(Overloaded{[](PushPull& list) {
                           list.is_newcomer = list.has_opened =
                               list.is_protected = false;
+                          list.predecessors.clear();
                         },
                         [](ClusterMet& met) {
                           met = {met.cluster, met.address};

@@ -46,6 +46,13 @@ class ContinuityTest : public DurableClusterTest {
     }
     cluster_.Run(absl::Seconds(15));
   }
+  void Recover(int node) {
+    ASSERT_TRUE(cluster_.RunUntil([&] {
+      return cluster_.node(node).FindRecovery() == Recovery::kPossible;
+    }));
+    cluster_.Deliver(node, RecoveryOrdered());
+    cluster_.Run(absl::Seconds(5));
+  }
 };
 
 TEST_F(ContinuityTest, TokensRiseAfterAStartWithoutTheDirectories) {
@@ -193,6 +200,71 @@ TEST_F(ContinuityTest, AVoterWithValuesWaitsForItsQuorumBesideAWorkingCluster) {
   cluster_.Run(absl::Seconds(20));
   EXPECT_EQ(ClusterOf(1), ClusterOf(4));
   EXPECT_EQ(cluster_.OrphansOf(1).size(), 1U);
+}
+
+TEST_F(ContinuityTest, AQuorumThatWasDeclaredLostJoinsItsSuccessor) {
+  for (const OnSplit policy :
+       {OnSplit::kProtect, OnSplit::kMerge, OnSplit::kAlarm}) {
+    cluster_ = TestCluster();
+    on_split_ = policy;
+    StartMembers(3);
+    Isolate({1});
+    Recover(1);
+    Store(1, "k", "new");
+    Store(2, "k", "old");
+    Isolate({});
+    cluster_.Run(absl::Seconds(10));
+    for (const int node : {1, 2, 3}) EXPECT_EQ(ValueOf(node, "k"), "new");
+  }
+}
+
+TEST_F(ContinuityTest, AMemberThatNeverSawTheFirstClusterReplacesItToo) {
+  StartMembers(3);
+  Store(1, "k", "old");
+  Lose({2, 3});
+  Recover(1);
+  for (const int node : {4, 5}) StartEmpty(node);
+  Store(4, "k", "new");
+  Lose({1, 4, 5});
+  edits_[4] = [](NodeOptions& options) {
+    options.seeds = {TestCluster::AddressOf(2)};
+  };
+  Restart(4);
+  Recover(4);
+  for (const int node : {2, 3}) Restart(node);
+  cluster_.Run(absl::Seconds(30));
+  for (const int node : {2, 3, 4}) EXPECT_EQ(ValueOf(node, "k"), "new");
+}
+
+TEST_F(ContinuityTest, ARecoveryAtACloneEndsNoOriginal) {
+  StartMembers(3);
+  Store(1, "k", "old");
+  const ClusterId original = ClusterOf(1);
+  Isolate({4});
+  StartWith(4, cluster_.DiskOf(3));
+  Recover(4);
+  Store(1, "k", "new");
+  Isolate({});
+  cluster_.Run(absl::Minutes(2));
+  for (const int node : {1, 2, 3}) EXPECT_EQ(ClusterOf(node), original);
+  cluster_.Deliver(4, DissolutionOrdered{original});
+  cluster_.Run(absl::Seconds(15));
+  EXPECT_EQ(ValueOf(4, "k"), "new");
+}
+
+TEST_F(ContinuityTest, AMachineThatMovesTakesNoDeclarationAlong) {
+  StartMembers(3);
+  Store(1, "k", "first");
+  StartSecondCluster(3);
+  Store(4, "k", "second");
+  Isolate({1, 4, 5, 6});
+  cluster_.Run(absl::Seconds(25));
+  Recover(1);
+  ASSERT_EQ(ClusterOf(1), ClusterOf(4));
+  Isolate({});
+  cluster_.Run(absl::Minutes(1));
+  EXPECT_EQ(ValueOf(2, "k"), "first");
+  EXPECT_EQ(ValueOf(4, "k"), "second");
 }
 
 }  // namespace

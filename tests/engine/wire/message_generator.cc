@@ -226,6 +226,11 @@ Message MessageGenerator::DrawMessage(size_t kind) {
                       .is_newcomer = DrawBool(),
                       .has_opened = DrawBool(),
                       .is_protected = DrawBool(),
+                      .predecessors = DrawList(
+                          Memory::kPastMax,
+                          [this] {
+                            return Predecessor{DrawCluster(), DrawNode()};
+                          }),
                       .members = DrawFacts(),
                       .cluster_name = DrawBytes(0, limits::kNameBytesMax)};
     case 6:
@@ -293,7 +298,8 @@ Message MessageGenerator::DrawMessage(size_t kind) {
       return ClusterMet{.cluster = DrawCluster(),
                         .address = DrawAddress(),
                         .is_protected = DrawBool(),
-                        .is_chosen = DrawBool()};
+                        .is_chosen = DrawBool(),
+                        .is_successor = DrawBool()};
     case 21:
       return MergeQuestion{
           .guest = DrawCluster(),
@@ -303,7 +309,7 @@ Message MessageGenerator::DrawMessage(size_t kind) {
           .welcome = DrawOrdinal(),
           .token_floor = DrawTokenUpTo(limits::kTokenFloorMax),
           .use = {DrawBool(), static_cast<uint8_t>(DrawBits()),
-                  static_cast<ClusterUse::Stake>(Below(4))}};
+                  static_cast<ClusterUse::Stake>(Below(5))}};
     case 22:
       return MergeAnswer{
           .guest = DrawCluster(),
@@ -312,7 +318,7 @@ Message MessageGenerator::DrawMessage(size_t kind) {
           .voters = static_cast<uint32_t>(Below(limits::kVotersMax)),
           .welcome = DrawOrdinal(),
           .use = {DrawBool(), static_cast<uint8_t>(DrawBits()),
-                  static_cast<ClusterUse::Stake>(Below(4))}};
+                  static_cast<ClusterUse::Stake>(Below(5))}};
     case 23:
       return ClusterEnded{.successor = DrawCluster(),
                           .address = DrawAddress(),
