@@ -166,6 +166,8 @@ struct NodeCore {
   std::optional<ClusterEnded> ended;
   // What this cluster has replaced, as far as this node knows (B17).
   std::vector<Predecessor> predecessors;
+  // It leads, but may neither propose commands nor answer reads yet (B18).
+  bool is_returning = false;
   Turn turn;
   NodeStats stats;
   Roster roster;

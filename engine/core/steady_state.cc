@@ -7,7 +7,8 @@ std::optional<SteadyState::Epoch> SteadyState::FindEpoch(const NodeCore& core) {
   const LogIndex configured_at = consensus.log().configuration_index();
   const bool is_steady =
       core.phase == Phase::kMember && core.client.has_session() &&
-      !consensus.leader().IsNone() && configured_at <= consensus.applied() &&
+      !core.is_returning && !consensus.leader().IsNone() &&
+      configured_at <= consensus.applied() &&
       consensus.TermAt(consensus.applied()) == consensus.term() &&
       !consensus.wants_snapshot() && !core.table().succession().end.has_value();
   if (!is_steady) return std::nullopt;

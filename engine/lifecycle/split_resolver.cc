@@ -47,7 +47,8 @@ bool MayGiveUp(const NodeCore& core, const QuorumMonitor& monitor,
 
 // Whether this node speaks for its cluster.
 bool MayMerge(const NodeCore& core) {
-  return core.phase == Phase::kMember && !core.consensus.is_handing_over() &&
+  return core.phase == Phase::kMember && !core.is_returning &&
+         !core.consensus.is_handing_over() &&
          core.consensus.HasCommittedInTerm() &&
          core.consensus.HasAppliedAll() && !core.ended.has_value() &&
          !core.table().succession().end.has_value();

@@ -138,6 +138,7 @@ void Node::Restore(const SavedState& saved, LockTable table) {
   core_.replica = Replica(core_.options, std::move(table));
   core_.consensus.Restore(core_.now.slow, saved);
   RestoreWitness(saved);
+  return_check_.NoteRestart();
   bootstrap_.ComeBackToCluster(core_, metadata_, monitor_);
   metadata_.NoteIdentitySaved();
   metadata_.RaiseTokens(saved.identity.token_base);
@@ -316,7 +317,7 @@ Deadline Node::FindDeadline() const {
                 metadata_.NextDeadline(core_), departure_.NextDeadline(core_),
                 bootstrap_.NextDeadline(core_), recovery_.NextDeadline(),
                 restore_.NextDeadline(), steady_.NextDeadline(core_),
-                survey_.NextDeadline()});
+                survey_.NextDeadline(), return_check_.NextDeadline()});
   return deadline;
 }
 
@@ -378,6 +379,7 @@ void Node::Settle() {
       departure_.StopWaiting(core_.now.slow);
     }
   }
+  return_check_.Fire(core_, memory());
   read_queue_.AnswerReads(core_);
   admin_.FireOrders(core_);
   // The last lock may have been given back just now.
@@ -522,7 +524,8 @@ void Node::TakeRead(NodeId from, Read&& read) {
   if (read.IsOrder()) {
     steady_.End();
     admin_.AddOrder(core_, from, std::move(read));
-  } else if (!restore_.DelaysReads(core_)) {  // or it is sent again
+  } else if (!core_.is_returning && !restore_.DelaysReads(core_)) {
+    // Otherwise it is sent again.
     read_queue_.AddRead(core_, from, std::move(read));
   }
 }

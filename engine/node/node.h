@@ -32,6 +32,7 @@
 #include "engine/lifecycle/departure.h"
 #include "engine/lifecycle/loss_recovery.h"
 #include "engine/lifecycle/metadata.h"
+#include "engine/lifecycle/return_check.h"
 #include "engine/lifecycle/split_resolver.h"
 #include "engine/lifecycle/successor_claims.h"
 #include "engine/lifecycle/value_restore.h"
@@ -265,6 +266,7 @@ class Node {
   Admission admission_;
   SplitResolver resolver_;
   SuccessorClaims claims_;
+  ReturnCheck return_check_;
   Metadata metadata_;
   Departure departure_;
   Bootstrap bootstrap_;

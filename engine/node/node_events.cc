@@ -88,6 +88,7 @@ void Node::Handle(const LinkChanged& event) {
   if (event.is_refused) {
     witness_.NoteAbsent(event.peer);
     core_.probes.OnRefused(event.peer);
+    return_check_.NoteRefused(event.peer);
   }
   NodeId peer;
   for (const auto& [id, fact] : core_.membership.others()) {
@@ -332,6 +333,7 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
       Overloaded{
           [&](PushPull&& m) {
             resolver_.NoteMemberAt(origin.claimed);
+            return_check_.OnIntroduction(core_, from, origin);
             for (const Predecessor& lost : m.predecessors)
               core_.AddPredecessor(lost);
             if (m.sought == core_.identity.cluster &&
@@ -356,6 +358,7 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
           [&](Ack&& m) {
             survey_.OnAck(core_, from, m);
             core_.probes.OnAck(from, m);
+            return_check_.OnAck(m, origin);
             to_membership(std::move(m));
           },
           [&](Append&& m) {
@@ -545,6 +548,8 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   core_.ended.reset();
   core_.predecessors.clear();
   claims_ = SuccessorClaims();
+  return_check_ = ReturnCheck();
+  core_.is_returning = false;
   bootstrap_.SeekAgain(core_, metadata_, other);
   admission_.StartOver(core_.now.slow);
   if (!metadata_.is_saved()) core_.consensus.RequestSave();

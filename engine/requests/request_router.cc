@@ -213,7 +213,7 @@ void IntroduceKicked(NodeCore& core, NodeId leader, const Read& read) {
 // sent again by each one after it, over links that may be slow. And one that
 // hands over appends nothing (engine/consensus/README.md, rule 9).
 bool MayPropose(const NodeCore& core) {
-  return core.consensus.HasCommittedInTerm() &&
+  return core.consensus.HasCommittedInTerm() && !core.is_returning &&
          !core.consensus.is_handing_over();
 }
 

@@ -267,5 +267,36 @@ TEST_F(ContinuityTest, AMachineThatMovesTakesNoDeclarationAlong) {
   EXPECT_EQ(ValueOf(4, "k"), "second");
 }
 
+TEST_F(ContinuityTest, MembersThatReturnAskTheOthersBeforeTheyGrant) {
+  for (const int members : {2, 3}) {
+    cluster_ = TestCluster();
+    StartMembers(members);
+    Store(1, "k", "old");
+    const std::vector<int> lost =
+        members == 2 ? std::vector{1} : std::vector{1, 2};
+    Lose(lost);
+    Recover(members);
+    Store(members, "k", "new");
+    Isolate({members});
+    for (const int node : lost) Restart(node);
+    const RequestId request = cluster_.Submit(1, Wait("k", absl::Minutes(1)));
+    cluster_.Run(absl::Milliseconds(1500));
+    EXPECT_FALSE(cluster_.AnswerTo(request).has_value());
+    Isolate({});
+    cluster_.Run(absl::Seconds(5));
+    EXPECT_EQ(cluster_.AnswerTo(request).value_or(Answer()).values,
+              std::vector<std::string>{"new"});
+  }
+}
+
+TEST_F(ContinuityTest, ASilentMemberDelaysAReturnOnlyBriefly) {
+  StartMembers(3);
+  Lose({1, 2, 3});
+  for (const int node : {1, 2}) Restart(node);
+  const absl::Duration start = cluster_.now();
+  Take(1, "k");
+  EXPECT_LT(cluster_.now() - start, absl::Seconds(4));
+}
+
 }  // namespace
 }  // namespace cachalot
