@@ -74,6 +74,7 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
     case kKick:
     case kStop:
     case kRecover:
+    case kDissolve:
     case kRaiseTokens:
     case kEndQuarantine:
     case kFinalizeUpgrade:

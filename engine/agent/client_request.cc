@@ -153,6 +153,7 @@ bool IsClientRequest(const LocalRequest& request) {
     case kKick:
     case kStop:
     case kRecover:
+    case kDissolve:
     case kBackup:
       return false;
     case kGet:

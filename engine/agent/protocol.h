@@ -67,6 +67,9 @@ enum class LocalOperation : uint8_t {
   // notices, and `belief` holds for all others. If that is zero, only the
   // detachments have taken effect.
   kRenewShared,
+  // EngineDriver::Dissolve(), with `member` and `is_forced`. Needs an agent
+  // whose status counts other clusters.
+  kDissolve,
 };
 
 // Greeting::version of this release. Earlier releases send no greeting.

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "engine/base/overloaded.h"
 #include "engine/lifecycle/cluster_stake.h"
+#include "engine/types/event.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -181,7 +182,8 @@ void SplitResolver::OnClusterMet(NodeCore& core, NodeId from,
   contact.is_protected |= met.is_protected;
   NoteContact(core, met.cluster, contact);
   if (!core.consensus.leads()) return;
-  if (met.is_chosen) order_ = {met.cluster, core.now.slow + OrderTimeout()};
+  if (met.is_chosen)
+    order_ = {met.cluster, core.now.slow + DissolutionOrdered::Timeout()};
   AskToMerge(core, met.cluster);
 }
 

@@ -26,9 +26,6 @@ class SplitResolver {
     SlowInstant met;
   };
 
-  // A DissolutionOrdered that has not taken effect by then never does.
-  static constexpr absl::Duration OrderTimeout() { return absl::Seconds(15); }
-
   explicit SplitResolver(std::vector<ClusterId> ends_seen = {})
       : ends_seen_(std::move(ends_seen)) {}
 

@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "engine/types/address.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
@@ -102,6 +103,9 @@ struct RecoveryOrdered {};
 // An administrator ends this node's cluster in favour of another that it has
 // met. Without a leader, only this node goes there.
 struct DissolutionOrdered {
+  // An order that has not taken effect by then lapses.
+  static constexpr absl::Duration Timeout() { return absl::Seconds(15); }
+
   ClusterId into;
 };
 

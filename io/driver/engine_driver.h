@@ -6,6 +6,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "engine/types/action.h"
 #include "engine/types/backup.h"
 #include "engine/types/event.h"
@@ -83,6 +84,13 @@ class EngineDriver {
   // cluster grants locks. kRefused, with the reason, while nothing is known to
   // be lost.
   virtual Answer Recover(bool is_confirmed) = 0;
+  // Orders the end of this cluster in favour of the other one whose id begins
+  // with `into`, if `is_confirmed`. Answer::text says what is lost. The order
+  // lapses after Answer::remaining. kRefused unless exactly one cluster fits.
+  virtual Answer Dissolve(absl::string_view /*into*/, bool /*is_confirmed*/) {
+    return {.outcome = Outcome::kRefused,
+            .text = "only a member can dissolve its cluster"};
+  }
   // Node::FindLeaveObstacle().
   virtual std::string FindLeaveObstacle() const = 0;
   // A backup from this member's own state. Without `with_values` it is quick.

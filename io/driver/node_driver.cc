@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "engine/base/version.h"
+#include "io/driver/dissolution_plan.h"
 #include "io/os/escape.h"
 #include "io/telemetry/diagnosis_text.h"
 #include "io/telemetry/survival_text.h"
@@ -171,6 +172,9 @@ AgentStatus NodeDriver::Status() {
       .release = kVersion,
       .upgrade = node.FindUpgrade(),
       .orphaned_values = UnclaimedValues(),
+      .other_clusters =
+          static_cast<uint32_t>(node.ListDissolutionTargets().size()),
+      .duplicates = static_cast<uint32_t>(diagnosis.duplicates.size()),
   };
   // Over as soon as there is a session.
   if (!node.client().has_session()) {
@@ -287,6 +291,18 @@ Answer NodeDriver::Recover(bool is_confirmed) {
                     "the values to the keys that are not in use there.");
   }
   if (is_confirmed) Learn(RecoveryOrdered{});
+  return answer;
+}
+
+Answer NodeDriver::Dissolve(absl::string_view into, bool is_confirmed) {
+  const absl::StatusOr<DissolutionPlan> plan = PlanDissolution(node(), into);
+  if (!plan.ok())
+    return {.outcome = Outcome::kRefused,
+            .text = std::string(plan.status().message())};
+  if (is_confirmed) Learn(DissolutionOrdered{plan->into});
+  Answer answer = {.outcome = Outcome::kOk,
+                   .remaining = DissolutionOrdered::Timeout()};
+  answer.text = plan->text;
   return answer;
 }
 

@@ -24,6 +24,7 @@ class NodeDriver : public EngineDriver {
   AgentStatus Status() override;
   void AddOutage(Answer& answer) const override;
   Answer Recover(bool is_confirmed) override;
+  Answer Dissolve(absl::string_view into, bool is_confirmed) override;
   std::string FindLeaveObstacle() const override {
     return node().FindLeaveObstacle();
   }

@@ -300,6 +300,9 @@ void LocalServer::Connection::Administer(LocalRequest&& request) {
     case LocalOperation::kRecover:
       reply.answer = driver.Recover(request.is_forced);
       break;
+    case LocalOperation::kDissolve:
+      reply.answer = driver.Dissolve(request.member, request.is_forced);
+      break;
     case LocalOperation::kBackup:
       reply = backup_.Reply(driver, request);
       break;

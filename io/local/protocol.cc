@@ -166,7 +166,7 @@ LocalOperation ToOperation(Reader& reader, local::wire::Operation operation) {
   if (operation == Wire::AcquireWithTerms) return LocalOperation::kAcquire;
   if (operation == Wire::HandOver) return LocalOperation::kRelease;
   return ToEnum(reader, static_cast<uint8_t>(operation),
-                LocalOperation::kRenewShared, "operation");
+                LocalOperation::kDissolve, "operation");
 }
 
 LeaseRequest ToLeaseRequest(Reader& reader,
@@ -374,7 +374,9 @@ AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
       .release = reader.Text(status.release(), kTextBytesMax, "release"),
       .upgrade = ToUpgrade(reader, status.upgrade()),
       .orphaned_values = reader.Texts(status.orphaned_values(), kProblemsMax,
-                                      kTextBytesMax, "orphaned_values")};
+                                      kTextBytesMax, "orphaned_values"),
+      .other_clusters = status.other_clusters(),
+      .duplicates = status.duplicates()};
 }
 
 // Null if `bytes` are no message of ours.

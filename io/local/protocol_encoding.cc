@@ -265,6 +265,8 @@ Offset<local::wire::Outage> ToWire(Writer& writer, const Outage& outage) {
   out.add_release(release);
   out.add_upgrade(upgrade);
   out.add_orphaned_values(orphaned_values);
+  out.add_other_clusters(status.other_clusters);
+  out.add_duplicates(status.duplicates);
   out.add_zone(zone);
   out.add_stalled_ns(absl::ToInt64Nanoseconds(status.stalled));
   out.add_election_timeout_ns(

@@ -115,6 +115,8 @@ struct AgentStatus {
   UpgradeStatus upgrade;
   // The files with values that no running cluster is known to have.
   std::vector<std::string> orphaned_values;
+  uint32_t other_clusters = 0;  // Node::ListDissolutionTargets()
+  uint32_t duplicates = 0;      // Diagnosis::duplicates
 };
 
 // Whether locks can be taken through that node.

@@ -55,9 +55,9 @@ std::vector<std::string> DescribeDiagnosis(const Diagnosis& diagnosis,
     problems.push_back(absl::StrCat(
         "this member does not join the unrelated cluster at ",
         diagnosis.newcomer.ToString(),
-        ", because its data directory belongs to another: start that one's "
-        "voters. If they are gone, `cachalot recover` joins with this member's "
-        "values; an empty directory joins without them"));
+        ", because its data belongs to another: start that one's voters. If "
+        "they are gone, `cachalot recover` joins with this member's values, "
+        "and `cachalot dissolve` without them"));
   }
   for (const Address& address : diagnosis.duplicates)
     problems.push_back(DescribeDuplicate(address));

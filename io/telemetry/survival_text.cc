@@ -178,16 +178,11 @@ std::string DescribeSplit(const SplitFound& split) {
       absl::StrCat("two clusters have this name, and both grant locks: ",
                    split.ours.ToShortString(), " here and ",
                    split.other.ToShortString(), " at ", other);
-  if (split.merges) {
-    return absl::StrCat(both,
-                        "; the smaller or unused one dissolves automatically, "
-                        "and its members join the other");
-  }
-  return absl::StrCat(both,
-                      "; neither dissolves automatically (--on-split alarm). "
-                      "To keep the other, run \"cachalot leave\" for all "
-                      "members here, then restart them with --join ",
-                      other, "; to keep this one, do the same there");
+  return absl::StrCat(
+      both,
+      split.merges ? "; one dissolves automatically. If neither does, run"
+                   : "; neither dissolves automatically. Run",
+      " `cachalot dissolve` at a member of the one that is to end");
 }
 
 std::string DescribeDuplicate(const Address& address) {

@@ -123,6 +123,7 @@ const char* NameOperation(LocalOperation operation) {
     case kKick:
     case kStop:
     case kRecover:
+    case kDissolve:
     case kBackup:
       break;
   }

@@ -24,6 +24,7 @@
 #include "tools/cli/command_line.h"
 #include "tools/cli/commands/admin_commands.h"
 #include "tools/cli/commands/client_commands.h"
+#include "tools/cli/commands/dissolve_command.h"
 #include "tools/cli/commands/inspect_commands.h"
 #include "tools/cli/commands/lock_commands.h"
 #include "tools/cli/help.h"
@@ -475,6 +476,22 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
   recover.callback(
       [&line] { line.exit_code = Recover(line.client, line.admin); });
 
+  CLI::App& dissolve = AddClientCommand(
+      app, line.client, "dissolve",
+      "End this cluster in favour of another that it has met\n\nIts locks are "
+      "lost, its values are orphaned, and its members join the other. Without "
+      "--yes, it only prints what would be lost.",
+      "cachalot dissolve\n"
+      "  cachalot dissolve --yes");
+  dissolve.add_flag("--yes", admin.yes,
+                    "confirm that this agent's cluster is the one to end");
+  dissolve
+      .add_option("--into", admin.member,
+                  "the id of the cluster that continues, if there are several")
+      ->type_name("ID");
+  dissolve.callback(
+      [&line] { line.exit_code = Dissolve(line.client, line.admin); });
+
   CLI::App& end = AddClientCommand(
       app, line.client, "end-quarantine",
       "Let a new cluster grant locks before the old leases have "
@@ -503,8 +520,8 @@ constexpr std::pair<const char*, const char*> kCommandGroups[] = {
     {"Acquire and release locks", "try lock renew release value verify"},
     {"Inspect", "locks members status why watch top monitor replay journal"},
     {"Operate a cluster",
-     "agent leave transfer-leader kick stop recover snapshot end-quarantine "
-     "raise-tokens upgrade"},
+     "agent leave transfer-leader kick stop recover dissolve snapshot "
+     "end-quarantine raise-tokens upgrade"},
     {"Security", "key cert access"}};
 
 int Main(int argc, char** argv) {

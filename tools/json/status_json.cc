@@ -105,6 +105,8 @@ Json StatusToJson(const AgentStatus& status) {
   body["release"] = status.release;
   body["upgrade"] = UpgradeToJson(status.upgrade);
   body["orphaned_values"] = status.orphaned_values;
+  body["other_clusters"] = status.other_clusters;
+  body["duplicates"] = status.duplicates;
   AddText(body, "state_dir", status.memory.state_dir);
   body["remembered"] =
       status.memory.cluster.IsNone() ? "" : status.memory.cluster.ToString();

@@ -62,6 +62,20 @@ groups:
         annotations:
           summary: "Two clusters grant the same locks"
           action: "Repair the network between them; `cachalot status` then names both. Check what the locks protect."
+      - alert: CachalotClustersMet
+        expr: cachalot_other_clusters > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has met another cluster, and neither ends by itself"
+          action: "Run `cachalot dissolve` at a member of the cluster that is to end. It first shows what would be lost."
+      - alert: CachalotDuplicateMember
+        expr: cachalot_duplicate_members > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has found two processes with one identity"
+          action: "`cachalot status` there names the address. Stop the copy, and empty its data directory."
       - alert: CachalotValuesOrphaned
         expr: cachalot_orphaned_value_files > 0
         for: 2m

@@ -219,6 +219,13 @@ std::string FormatMetrics(const AgentStatus& status,
       "cachalot_orphaned_value_files",
       "Files with stored values that no running cluster is known to have.",
       status.orphaned_values.size());
+  metrics.Gauge("cachalot_other_clusters",
+                "Other clusters of this name that this member has met.",
+                size_t{status.other_clusters});
+  metrics.Gauge(
+      "cachalot_duplicate_members",
+      "Processes that conflict with this member over a copied identity.",
+      size_t{status.duplicates});
   metrics.Gauge("cachalot_upgrade_pending_features",
                 "Features that wait until an upgrade is finalized.",
                 status.upgrade.pending.size());

@@ -46,6 +46,31 @@ tests:
               summary: Prometheus finds no agent, so no other alert can fire
               action: Check that the agents exist, and that the job named cachalot discovers them.
 
+  - name: a split or a clone alerts if it lasts, and a merge does not
+    interval: 1m
+    input_series:
+      - series: cachalot_other_clusters{job="cachalot", instance="a"}
+        values: 0 1 0 1x5
+      - series: cachalot_duplicate_members{job="cachalot", instance="a"}
+        values: 0 1 0 1x5
+    alert_rule_test:
+      - {alertname: CachalotClustersMet, eval_time: 1m, exp_alerts: []}
+      - {alertname: CachalotDuplicateMember, eval_time: 1m, exp_alerts: []}
+      - alertname: CachalotClustersMet
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: cachalot, instance: a}
+            exp_annotations:
+              summary: a has met another cluster, and neither ends by itself
+              action: Run `cachalot dissolve` at a member of the cluster that is to end. It first shows what would be lost.
+      - alertname: CachalotDuplicateMember
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: cachalot, instance: a}
+            exp_annotations:
+              summary: a has found two processes with one identity
+              action: "`cachalot status` there names the address. Stop the copy, and empty its data directory."
+
   - name: orphaned values alert until their file is removed, and a rejoining member does not
     interval: 1m
     input_series:
