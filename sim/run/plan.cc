@@ -681,6 +681,25 @@ Plan Plan::ForJobTrial(ChoiceSource* choices) {
   return plan;
 }
 
+Plan Plan::ForDisaster(ChoiceSource* choices, Disaster disaster) {
+  Chance chance(choices, "plan-disaster-hosts");
+  HostOptions host = {
+      .save_delay = {absl::Milliseconds(1), absl::Milliseconds(20)},
+      .keeps_disk = true,
+      .keeps_memory = true};
+  host.node.keeps_log = host.node.is_agent = true;
+  if (disaster == Disaster::kLostMachinesReturn) {
+    host.node.on_split = chance.Pick(
+        std::vector{OnSplit::kProtect, OnSplit::kMerge, OnSplit::kAlarm});
+  }
+  Plan plan;
+  plan.seed = choices->seed();
+  plan.disaster = disaster;
+  plan.hosts.assign(chance.Happens(Rate::Percent(30)) ? 4 : 6, host);
+  plan.world.network.datagrams_pass_cuts = false;
+  return plan;
+}
+
 Plan Plan::Draw(ChoiceSource* choices) {
   if (Chance wide(choices, "plan-wide-area"); wide.Happens(Rate::Percent(3))) {
     Plan plan = ForTrial(WideAreaTrial::Draw(wide));
@@ -692,6 +711,8 @@ Plan Plan::Draw(ChoiceSource* choices) {
     plan.seed = choices->seed();
     return plan;
   }
+  if (Chance fate(choices, "plan-disaster"); fate.Happens(Rate::Percent(4)))
+    return ForDisaster(choices, static_cast<Disaster>(fate.Below(4)));
   Chance calm(choices, "plan-calm-trial");
   if (calm.Happens(Rate::Percent(15)))
     return ForCalmTrial(choices, DrawCalmWorld(calm));
@@ -775,6 +796,7 @@ std::string Plan::Describe() const {
       mistakes.has_value() ? ", whose operator makes mistakes" : "",
       calm.has_value() ? ", in a calm trial" : "",
       has_job_trial ? ", in a job trial" : "",
+      disaster.has_value() ? ", in a disaster" : "",
       latecomers.empty() ? "" : ", some of which join later",
       hosts.back().is_worker ? ", some of which are workers" : "",
       absl::c_any_of(hosts, [](const auto& host) { return host.is_old; })

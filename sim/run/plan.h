@@ -21,6 +21,14 @@
 
 namespace cachalot::sim {
 
+// See disasters.h.
+enum class Disaster : uint8_t {
+  kLostMachinesReturn,
+  kClonedDisks,
+  kRevertedDisks,
+  kMovedMachine,
+};
+
 // All options of a run, drawn at random. Whole families of faults are left out
 // at random, because a fault that is always present hides the bugs that need
 // its absence (swarm testing, Groce et al. 2012).
@@ -74,6 +82,7 @@ struct Plan {
   std::optional<MistakeTrial::Options> mistakes;  // in place of the faults, too
   std::optional<CalmWorld> calm;                  // the same
   bool has_job_trial = false;                     // the same
+  std::optional<Disaster> disaster;  // in place of the faults and the clients
 
   static Plan Draw(ChoiceSource* choices);
   static Plan ForTrial(const WideAreaTrial::Options& trial);
@@ -81,6 +90,7 @@ struct Plan {
   static Plan ForCalmTrial(ChoiceSource* choices,
                            CalmWorld world = CalmWorld::kLocks);
   static Plan ForJobTrial(ChoiceSource* choices);
+  static Plan ForDisaster(ChoiceSource* choices, Disaster disaster);
   // The plan in one line, for a person.
   std::string Describe() const;
 };

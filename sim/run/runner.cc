@@ -33,6 +33,7 @@
 #include "sim/judge/true_reports.h"
 #include "sim/run/ambush.h"
 #include "sim/run/damaged_copies.h"
+#include "sim/run/disasters.h"
 #include "sim/run/excuse.h"
 #include "sim/run/nemesis.h"
 #include "sim/run/operator.h"
@@ -796,6 +797,7 @@ std::string Runner::DescribeProgress() const {
 
 RunResult RunPlan(const Plan& plan, ChoiceSource* choices,
                   const RunOptions& options) {
+  if (plan.disaster.has_value()) return RunDisaster(plan, choices, options);
   return Runner(plan, choices, options).Run();
 }
 

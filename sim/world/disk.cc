@@ -287,9 +287,13 @@ void Disk::GiveUpLog() {
   contents_.memory = std::move(memory);
 }
 
-void Disk::Restore(SavedState copy, std::vector<NodeId> witnesses) {
+void Disk::Replace(SavedState copy) {
   Wipe();
   contents_ = std::move(copy);
+}
+
+void Disk::Restore(SavedState copy, std::vector<NodeId> witnesses) {
+  Replace(std::move(copy));
   restored_ = contents_.identity.node;
   witnesses_ = std::move(witnesses);
 }

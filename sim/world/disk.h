@@ -56,6 +56,8 @@ class Disk {
   // Everything is replaced by `copy`, which lacks promises of its id that
   // `witnesses` have heard. REQUIRES: the process is gone.
   void Restore(SavedState copy, std::vector<NodeId> witnesses);
+  // The same, but the disk does not count as an old copy.
+  void Replace(SavedState copy);
   // Whether that is where the disk has `id` from.
   bool IsOldCopyOf(NodeId id) const { return !id.IsNone() && id == restored_; }
   const std::vector<NodeId>& witnesses() const { return witnesses_; }

@@ -170,6 +170,10 @@ class World {
   // frames with witnesses alone: nobody else could know better (README.md,
   // "Assumptions"). REQUIRES: no process runs there.
   void RestoreDisk(HostId host, SavedState copy);
+  // The same without that restriction, so Raft promises nothing any more.
+  void ReplaceDisk(HostId host, const SavedState& copy) {
+    At(host).disk.Replace(copy);
+  }
   void GiveUpLog(HostId host) { At(host).disk.GiveUpLog(); }
   void FillDisk(HostId host, absl::Duration time);
   void SlowDisk(HostId host, Delay delay);
