@@ -9,6 +9,7 @@ import { connect as dial, createServer } from "node:net";
 import { relative } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "cachalot";
 // The package does not export these.
 import { Session } from "./node_modules/cachalot/dist/session.js";
@@ -72,6 +73,15 @@ async function withAgent(folder, body) {
     agent.kill("SIGKILL");
     await exited;
   }
+}
+
+/** The signal stops no thread until one of them is scheduled to take it. */
+async function pause(agent) {
+  agent.kill("SIGSTOP");
+  const tasks = `/proc/${agent.pid}/task`;
+  const runs = (task) => !fs.readFileSync(`${tasks}/${task}/status`, "utf8").includes("(stopped)");
+  const deadline = AbortSignal.timeout(20_000);
+  while (fs.readdirSync(tasks).some(runs)) await delay(1, undefined, { signal: deadline });
 }
 
 /** Passes connections on to `target`, until `cut` ends those that are open. */
@@ -273,7 +283,7 @@ check("a ticket works again after an adoption has timed out or was cancelled", (
     for (const [key, signal] of [["late"], ["cancelled", () => AbortSignal.timeout(100)]]) {
       const ticket = await (await other.acquire(key)).detach({ ttlMs: 3600_000 });
       await client.get(key);
-      agent.kill("SIGSTOP");
+      await pause(agent);
       await assert.rejects(client.adopt(ticket, { signal: signal?.() }), { effect: "unknown" });
       agent.kill("SIGCONT");
       await (await client.adopt(ticket)).release();

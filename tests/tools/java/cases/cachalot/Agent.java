@@ -1,6 +1,7 @@
 package cachalot;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -29,6 +30,18 @@ final class Agent {
     if (!process.isAlive() || new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid())
         .inheritIO().start().waitFor() != 0) {
       throw new IOException("cannot send " + name + " to the agent");
+    }
+  }
+
+  /** The signal stops no thread until the main thread is scheduled to take it. */
+  void pause() throws IOException, InterruptedException {
+    signal("STOP");
+    Path status = Path.of("/proc/" + process.pid() + "/status");
+    for (int tries = 0; !Files.readString(status).contains("(stopped)"); tries++) {
+      if (tries == 20_000) {
+        throw new IOException("the agent has not stopped");
+      }
+      Thread.sleep(1);
     }
   }
 

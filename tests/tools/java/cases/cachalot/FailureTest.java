@@ -46,7 +46,7 @@ final class FailureTest {
   void aTicketWorksAgainAfterItsAdoptionHasTimedOut() throws Exception {
     String ticket = other.acquire("adopted").detach(Duration.ofHours(1));
     client.get("adopted");
-    agent.signal("STOP");
+    agent.pause();
     assertTrue(
         assertThrows(CachalotException.class, () -> client.adopt(ticket)).mayHaveTakenEffect());
     agent.signal("CONT");
@@ -79,7 +79,7 @@ final class FailureTest {
     for (int i = 0; i < 200; i++) {
       locks.add(other.acquire("expiring" + i, DEFAULTS.lease(Duration.ofMillis(2000 + 5 * i))));
     }
-    agent.signal("STOP");
+    agent.pause();
     List<Task<LockLostException>> holders = locks.stream().map(lock -> Task.start(
         () -> assertThrows(LockLostException.class, () -> {
           while (true) {
