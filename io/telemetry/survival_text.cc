@@ -178,11 +178,14 @@ std::string DescribeSplit(const SplitFound& split) {
       absl::StrCat("two clusters have this name, and both grant locks: ",
                    split.ours.ToShortString(), " here and ",
                    split.other.ToShortString(), " at ", other);
+  constexpr char kRemedy[] =
+      "`cachalot dissolve` at a member of the one that is to end";
+  if (split.merges)
+    return absl::StrCat(
+        both, "; one dissolves automatically. If neither does, run ", kRemedy);
   return absl::StrCat(
-      both,
-      split.merges ? "; one dissolves automatically. If neither does, run"
-                   : "; neither dissolves automatically. Run",
-      " `cachalot dissolve` at a member of the one that is to end");
+      both, "; neither dissolves automatically. Run ", kRemedy,
+      " (before release 0.12.0, run \"cachalot leave\" for all its members)");
 }
 
 std::string DescribeDuplicate(const Address& address) {

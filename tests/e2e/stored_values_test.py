@@ -40,7 +40,7 @@ class StoredValuesTest(RunbookTest):
         self.assertNotEqual(result.returncode, 0)
         self.assertIn("does not exist; pass a file that `snapshot save`", result.stderr)
 
-    def test_a_used_replacement_joins_and_reports_its_values_until_they_are_removed(self):
+    def test_a_used_replacement_joins_when_told_and_reports_its_values_until_their_removal(self):
         first, second, third = self.start_cluster(3)
         await_true("three voters", lambda: '"deaths":1' in first.run("status").stdout)
         self.store(first, "kept", "ours")
@@ -50,6 +50,14 @@ class StoredValuesTest(RunbookTest):
         self.start_with_value("n4").__exit__()
         http = free_address()
         newcomer = self.start("n4", "--http", http, join=first)
+        for agent in (first, newcomer):
+            await_true("the report", lambda at=agent: "neither dis" in at.run("status").stdout)
+        with urllib.request.urlopen(f"http://{http}/metrics", timeout=PATIENCE_S) as metrics:
+            self.assertIn(b"\ncachalot_other_clusters 1\n", metrics.read())
+        self.assertIn("out of service: 1 (kept)", newcomer.ask("dissolve")["text"])
+        self.assertEqual(newcomer.run("dissolve", "--into", "other", "--yes").returncode, 1)
+        self.assertEqual(newcomer.ask("value", "kept")["value"], "n4")
+        self.succeed(newcomer, "dissolve", "--into", cluster[:8], "--yes")
         await_true("the file", lambda: "orphaned-values" in newcomer.run("status").stdout)
         await_true("only that file", lambda: len(newcomer.ask("status")["orphaned_values"]) == 1)
         status = newcomer.ask("status")

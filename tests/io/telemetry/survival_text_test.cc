@@ -94,12 +94,12 @@ TEST(SplitTextTest, SaysWhichClustersThereAreAndWhatToDo) {
   const auto names_both =
       AllOf(HasSubstr("11111111 here"), HasSubstr("22222222 at 10.0.0.4:7946"));
   EXPECT_THAT(DescribeSplit(split),
-              AllOf(names_both, HasSubstr("cachalot leave"),
-                    HasSubstr("--join 10.0.0.4:7946")));
+              AllOf(names_both, HasSubstr("neither dissolves"),
+                    HasSubstr("cachalot dissolve")));
   split.merges = true;
   EXPECT_THAT(DescribeSplit(split),
               AllOf(names_both, HasSubstr("dissolves automatically"),
-                    Not(HasSubstr("--join"))));
+                    Not(HasSubstr("neither dissolves"))));
 }
 
 TEST(QuorumDetailsTest, AreRemovedFromTheErrorsOfEveryRelease) {
