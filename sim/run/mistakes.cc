@@ -28,6 +28,7 @@ MistakeTrial::Options MistakeTrial::Draw(Chance& chance) {
   }
   if (chance.Happens(Rate::Percent(15)))
     options.mistakes.push_back(Mistake::kLateBackup);
+  if (chance.Happens(Rate::Percent(50))) options.on_split = OnSplit::kMerge;
   return options;
 }
 
@@ -45,6 +46,7 @@ std::vector<HostOptions> MistakeTrial::MakeHosts(const Options& options) {
     node.lease.promise_max = absl::ZeroDuration();
     node.validity_max = absl::Seconds(10);
     node.finalize_after = kSoak;
+    node.on_split = options.on_split;
     for (const HostId other : HostRange(options.machines)) {
       if (other == kFounder || options.all_found)
         node.founders.push_back(HostName(other));

@@ -37,6 +37,7 @@ class MistakeTrial {
     uint64_t machines = 3;   // at least 2
     bool all_found = false;  // otherwise the first one is the only founder
     std::vector<Mistake> mistakes;  // not empty
+    OnSplit on_split = OnSplit::kProtect;
   };
   // The parts of the run, which outlive the trial.
   struct Context {

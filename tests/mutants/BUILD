@@ -202,6 +202,7 @@ mutants(
             ],
             "//engine/requests:request_router.cc": [
                 "promise_longer_than_is_remembered",
+                "resumed_log_keeps_its_tokens",
                 "revocation_waits_for_the_lease",
                 "validity_beyond_the_limit",
                 "writes_of_two_holders_compared",
@@ -212,7 +213,17 @@ mutants(
             "//engine/wire:consensus_codec.cc": ["time_cut_on_the_wire"],
             "//engine/lifecycle:stored_log.cc": ["start_discards_a_given_up_log"],
             "//engine/birth:merge.cc": ["sole_voters_ranked_by_id"],
-            "//engine/lifecycle:split_resolver.cc": ["stored_log_left_for_a_newcomer"],
+            "//engine/lifecycle:split_resolver.cc": [
+                "stored_log_left_for_a_newcomer",
+                "voter_leaves_its_values_behind",
+            ],
+            "//engine/lifecycle:clone_guard.cc": ["clone_replaces_its_original"],
+            "//engine/lifecycle:cluster_stake.cc": ["stored_values_protect_nothing"],
+            "//engine/lifecycle:return_check.cc": ["returning_leader_serves_at_once"],
+            "//engine/lifecycle:successor_claims.cc": [
+                "recovered_clone_is_believed",
+                "successor_is_not_recognized",
+            ],
         },
         "//tests/engine/birth:birth_test": {
             "//engine/birth:birth.cc": [
@@ -372,7 +383,7 @@ mutants(
             "//engine/membership:membership_probing.cc": ["suspect_is_not_challenged"],
         },
         "//tests/engine/node:split_resolver_test": {
-            "//engine/lifecycle:split_resolver.cc": ["merge_puts_tokens_ahead"],
+            "//engine/lifecycle:cluster_stake.cc": ["merge_puts_tokens_ahead"],
         },
         "//tests/engine/node:refused_leave_test": {
             "//engine/lifecycle:departure.cc": [
