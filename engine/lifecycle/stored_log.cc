@@ -24,10 +24,18 @@ absl::StatusOr<LockTable> ReplayStoredLog(const SavedState& saved) {
   return table;
 }
 
+Term LastTermOf(const SavedState& saved) {
+  return saved.entries.empty() ? saved.snapshot.value_or(Snapshot()).term
+                               : saved.entries.back().term;
+}
+
 Memory DescribeStoredLog(const SavedState& saved, const Memory& memory,
                          const LockTable& table) {
   return {
       .cluster = saved.identity.cluster,
+      .votes = {.last_term = LastTermOf(saved),
+                .configured_at =
+                    LogIndex(saved.first.value() + saved.entries.size() - 1)},
       .session_ttl_max = memory.session_ttl_max,
       .tokens_seen = std::min(std::max(memory.tokens_seen, table.last_token()),
                               FencingToken(limits::kTokenFloorMax)),
@@ -95,11 +103,8 @@ absl::StatusOr<StateChange> PrepareStart(const SavedState& saved,
   if (!table.ok()) return table.status();
   const bool has_continued = memory.has_left && memory.remembers_cluster();
   Salvage salvage = {.pending = pending};
-  const Term last_term = saved.entries.empty()
-                             ? saved.snapshot.value_or(Snapshot()).term
-                             : saved.entries.back().term;
   salvage.TakeLog(
-      *table, last_term, DescribeStoredLog(saved, memory, *table),
+      *table, LastTermOf(saved), DescribeStoredLog(saved, memory, *table),
       has_continued ? Backup::Use::kOutdated : Backup::Use::kSalvaged);
   start.identity = Identity();
   start.restore = std::move(salvage.pending);

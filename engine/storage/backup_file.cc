@@ -67,4 +67,15 @@ absl::StatusOr<Backup> DecodeBackup(absl::string_view cluster_name,
   return backup;
 }
 
+bool Continues(const Backup& next, const Backup& former) {
+  if (next.memory.cluster != former.memory.cluster) return false;
+  const VotingRecord& from = former.memory.votes;
+  const VotingRecord& to = next.memory.votes;
+  // Releases before 0.12.0 record no position for their values either.
+  if (from.configured_at == LogIndex()) return former.values.empty();
+  // A deposed leader's log may be longer than that of its successor.
+  return to.configured_at >= from.configured_at &&
+         (to.last_term == Term() || to.last_term >= from.last_term);
+}
+
 }  // namespace cachalot

@@ -24,6 +24,11 @@ std::string EncodeBackup(absl::string_view cluster_name, const Backup& backup);
 absl::StatusOr<Backup> DecodeBackup(absl::string_view cluster_name,
                                     absl::string_view bytes);
 
+// Whether `next` makes `former` needless: it is of the same cluster, and from
+// the same or a later position in its log. A backup has that position in
+// Memory::votes, where zero means unknown. A backup of tokens alone has none.
+bool Continues(const Backup& next, const Backup& former);
+
 }  // namespace cachalot
 
 #endif  // ENGINE_STORAGE_BACKUP_FILE_H_

@@ -76,7 +76,9 @@ bool IsOnlyWriter(int file, const std::string& path) {
          opened.st_ino == named.st_ino;
 }
 
-absl::Status ReplaceFile(const std::string& path, absl::string_view bytes) {
+absl::Status ReplaceFile(
+    const std::string& path, absl::string_view bytes,
+    const std::function<absl::Status()>& before_replacing) {
   const std::string begun = absl::StrCat(path, ".new");
   const std::string doing = absl::StrCat("cannot write ", Escape(path));
   const FileDescriptor file(
@@ -89,8 +91,9 @@ absl::Status ReplaceFile(const std::string& path, absl::string_view bytes) {
   absl::Status written = ftruncate(file.get(), 0) == 0
                              ? WriteBytes(file.get(), 0, bytes, doing)
                              : DiskError(doing, errno);
-  if (written.ok() &&
-      (fsync(file.get()) != 0 || rename(begun.c_str(), path.c_str()) != 0)) {
+  if (written.ok() && fsync(file.get()) != 0) written = DiskError(doing, errno);
+  if (written.ok() && before_replacing != nullptr) written = before_replacing();
+  if (written.ok() && rename(begun.c_str(), path.c_str()) != 0) {
     written = DiskError(doing, errno);
   }
   if (written.ok()) {
@@ -103,11 +106,13 @@ absl::Status ReplaceFile(const std::string& path, absl::string_view bytes) {
 
 }  // namespace
 
-absl::Status SaveSnapshotFile(const std::string& path,
-                              absl::string_view cluster_name,
-                              const Backup& backup) {
+absl::Status SaveSnapshotFile(
+    const std::string& path, absl::string_view cluster_name,
+    const Backup& backup,
+    const std::function<absl::Status()>& before_replacing) {
   if (absl::Status file = RequireFile(path); !file.ok()) return file;
-  return ReplaceFile(path, EncodeBackup(cluster_name, backup));
+  return ReplaceFile(path, EncodeBackup(cluster_name, backup),
+                     before_replacing);
 }
 
 bool MayRestoreInto(const std::string& directory) {
@@ -128,6 +133,14 @@ absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
   absl::StatusOr<Backup> backup = ReadSnapshotFile(path, cluster_name);
   if (!backup.ok()) return backup.status();
   if (!MayRestoreInto(directory)) return NotEmpty(directory);
+  if (const auto waiting =
+          ReadSnapshotFile(directory + "/values", cluster_name);
+      waiting.ok() && waiting->values != backup->values) {
+    return NotEmpty(directory);
+  }
+  // With a position, a later log of the same cluster would supersede the
+  // values.
+  if (backup->memory.votes.ids.empty()) backup->memory.votes = VotingRecord();
   // A memory file is a backup without values.
   if (absl::StatusOr<Backup> found =
           ReadSnapshotFile(directory + "/memory", cluster_name);

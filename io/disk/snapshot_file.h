@@ -1,6 +1,7 @@
 #ifndef IO_DISK_SNAPSHOT_FILE_H_
 #define IO_DISK_SNAPSHOT_FILE_H_
 
+#include <functional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -18,11 +19,13 @@ namespace cachalot {
 // nobody believes in them. engine/storage/backup_file.h has the form of the
 // file.
 
-// Replaces the file once the new one is on the disk.
-// Errors: those of DiskError().
-absl::Status SaveSnapshotFile(const std::string& path,
-                              absl::string_view cluster_name,
-                              const Backup& backup);
+// Replaces the file once the new one is on the disk. `before_replacing`, if
+// set, is called just before that, while other writers are kept out. Errors:
+// those of DiskError() and `before_replacing`.
+absl::Status SaveSnapshotFile(
+    const std::string& path, absl::string_view cluster_name,
+    const Backup& backup,
+    const std::function<absl::Status()>& before_replacing = nullptr);
 
 // Errors: those of DiskError() and DecodeBackup(), with the file's name.
 absl::StatusOr<Backup> ReadSnapshotFile(const std::string& path,

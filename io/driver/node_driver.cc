@@ -326,6 +326,8 @@ Answer NodeDriver::MakeBackup(bool with_values, Backup& backup) {
                 "predecessor yet; try again after its quarantine"};
   }
   backup.values = node().CollectValues();
+  backup.memory.votes = {.last_term = node().consensus().log().last_term(),
+                         .configured_at = node().consensus().last_index()};
   return {.outcome = Outcome::kOk, .text = DescribeAge(node(), saved_at())};
 }
 

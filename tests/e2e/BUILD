@@ -224,6 +224,7 @@ sh_test(
         "//tools:cachalot",
     ],
 ) for name in [
+    "backups_test",
     "recovery_test",
     "stored_values_test",
 ]]

@@ -1,5 +1,6 @@
 """Real agents with data directories, and the steps of the runbooks."""
 
+import json
 import os
 import pathlib
 import subprocess
@@ -9,6 +10,11 @@ import unittest
 from tests.released.survey import PATIENCE_S, Agent, await_true, output_of
 
 PROGRAM = os.path.abspath("tools/cachalot")
+
+
+def values_in(path):
+    shown = json.loads(output_of(PROGRAM, "snapshot", "show", path, "--json"))
+    return {each["key"]: each["value"] for each in shown["values"]}
 
 
 class RunbookTest(unittest.TestCase):

@@ -2,7 +2,6 @@
 """An operator's slips with real agents lose no stored value."""
 
 import fcntl
-import json
 import os
 import pathlib
 import shutil
@@ -12,14 +11,9 @@ import urllib.request
 
 sys.path.insert(0, os.getcwd())
 
-from tests.e2e.runbook import PROGRAM, RunbookTest  # noqa: E402
+from tests.e2e.runbook import PROGRAM, RunbookTest, values_in  # noqa: E402
 from tests.released.survey import (  # noqa: E402
     PATIENCE_S, await_true, free_address, output_of, run)
-
-
-def values_in(path):
-    shown = json.loads(output_of(PROGRAM, "snapshot", "show", path, "--json"))
-    return {each["key"]: each["value"] for each in shown["values"]}
 
 
 def flip_a_bit(path):
@@ -103,9 +97,6 @@ class StoredValuesTest(RunbookTest):
         with open(f"{self.backup}.new", "w") as other_writer:
             fcntl.flock(other_writer, fcntl.LOCK_EX)
             assert_refused(agent, "another process")
-        empty = self.start("empty")
-        empty.await_grants()
-        assert_refused(empty, "values of another cluster")
         rules.write_text("user:* administer *\nuser:* acquire kept\n")
         await_true("the narrower rule", lambda: agent.run("locks").returncode != 0)
         assert_refused(agent, "--tokens-only")

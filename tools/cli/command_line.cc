@@ -116,6 +116,9 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
       .add_flag("--tokens-only", snapshot.is_tokens_only,
                 "for save: leave out the values")
       ->excludes(from);
+  command.add_flag("--force", snapshot.is_forced,
+                   "for save: discard the former file even if the backup does "
+                   "not continue it");
   command.add_flag("--json", line.client.json,
                    "for show: print one line of JSON");
   AddAgentOptions(command, line.client);
@@ -131,6 +134,8 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
         (line.snapshot.is_tokens_only || !line.snapshot.from.empty())) {
       throw CLI::ValidationError("--from and --tokens-only are for save");
     }
+    if (!saves && line.snapshot.is_forced)
+      throw CLI::ValidationError("--force is for save");
     if ((saves || restores) && line.client.json)
       throw CLI::ValidationError("--json is for show");
     line.exit_code = restores ? RestoreSnapshot(line.snapshot)

@@ -52,6 +52,18 @@ absl::StatusOr<std::vector<std::string>> ListStayingKeys(
   }
 }
 
+// The last entry that the leader has applied. The agent's own log may lag, or
+// be missing.
+absl::StatusOr<LogIndex> ReadLeaderPosition(LocalClient& client,
+                                            absl::Duration timeout) {
+  const absl::StatusOr<LocalReply> reply = RequireOk(client.Call(
+      {.operation = LocalOperation::kWatch, .lock = {.key = kRestoreKey}},
+      timeout));
+  if (!reply.ok()) return reply.status();
+  const uint64_t next = reply->answer.news.next.place.index.value();
+  return LogIndex(next == 0 ? 0 : next - 1);
+}
+
 absl::StatusOr<KeptValues> ReadStayingValues(LocalClient& client,
                                              const ClientOptions& options) {
   const auto keys = ListStayingKeys(client, options.timeout);
@@ -125,8 +137,9 @@ absl::StatusOr<Backup> AskOldAgent(LocalClient& client,
 
 }  // namespace
 
-absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
-                                  const AgentStatus& agent, bool with_values) {
+absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
+                                       const AgentStatus& agent,
+                                       bool with_values) {
   const auto connect = [&options] {
     return ConnectToAgent(options, WaitDeadline::After(options.timeout));
   };
@@ -136,17 +149,22 @@ absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
   // Before the token, so that it is above those that have written the values.
   absl::StatusOr<KeptValues> values =
       absl::UnavailableError("the quorum is lost");
+  VotingRecord position;
   if (!with_values) {
     values = KeptValues();
   } else if (is_old || agent.outage.kind != Outage::Kind::kMajorityLost) {
-    values = ReadStayingValues(**client, options);
+    const auto index = ReadLeaderPosition(**client, options.timeout);
+    values = index.ok() ? ReadStayingValues(**client, options) : index.status();
+    position = {
+        .last_term = agent.role == MemberRole::kMember ? Term() : agent.term,
+        .configured_at = index.value_or(LogIndex())};
   }
   if (!is_old && absl::IsUnavailable(values.status())) {
     client = connect();  // replies may still arrive on the first connection
     if (!client.ok()) return absl::UnavailableError(client.status().message());
     absl::StatusOr<Backup> own =
         Download(**client, options, agent, /*with_values=*/true);
-    if (!absl::IsInvalidArgument(own.status())) return own;
+    if (own.ok()) return TakenBackup{*std::move(own)};
     values = own.status();
   }
   if (absl::IsInvalidArgument(values.status())) {
@@ -159,7 +177,7 @@ absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
   absl::StatusOr<Backup> backup =
       is_old ? AskOldAgent(**client, options)
              : Download(**client, options, agent, /*with_values=*/false);
-  if (!backup.ok()) return backup;
+  if (!backup.ok()) return backup.status();
   const ClusterId cluster = backup->memory.cluster;
   if (cluster.IsNone() ||
       (!agent.cluster.IsNone() && cluster != agent.cluster)) {
@@ -167,7 +185,8 @@ absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
         "the agent left its cluster during the backup; try again");
   }
   backup->values = *std::move(values);
-  return backup;
+  backup->memory.votes = position;
+  return TakenBackup{.backup = *std::move(backup), .is_current = true};
 }
 
 }  // namespace cachalot::tools

@@ -8,11 +8,17 @@
 
 namespace cachalot::tools {
 
+struct TakenBackup {
+  Backup backup;
+  bool is_current = false;  // otherwise from one member's copy of the log
+};
+
 // Reads a backup through the agent whose status is `agent`: the values of the
 // leader or, without a quorum, the agent's own. Warns on stderr if they may be
 // old. InvalidArgument if the caller may not read them all.
-absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
-                                  const AgentStatus& agent, bool with_values);
+absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
+                                       const AgentStatus& agent,
+                                       bool with_values);
 
 }  // namespace cachalot::tools
 

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/storage/backup_file.h"
 #include "engine/types/ids.h"
+#include "io/disk/backup_series.h"
 #include "io/disk/offline.h"
 #include "io/disk/snapshot_file.h"
 #include "io/local/protocol.h"
@@ -95,27 +96,32 @@ bool BelongsToRoot(const std::string& path) {
   return stat(path.c_str(), &status) == 0 && status.st_uid == 0;
 }
 
-// After a start with empty directories, a scheduled backup would replace the
-// only copy of the values.
-bool ReplacesLostValues(const std::string& path,
-                        const std::string& cluster_name, const Backup& backup) {
-  std::error_code error;
-  if (!backup.values.empty() || !std::filesystem::is_regular_file(path, error))
-    return false;
-  const absl::StatusOr<Backup> former = ReadSnapshotFile(path, cluster_name);
-  return former.ok() && !former->values.empty() &&
-         former->memory.cluster != backup.memory.cluster;
+absl::Status SaveAndKeepFormer(const std::string& path,
+                               const std::string& cluster_name,
+                               const TakenBackup& taken) {
+  const absl::StatusOr<std::string> kept =
+      SaveNextBackup(path, cluster_name, taken.backup, taken.is_current);
+  if (kept.ok() && !kept->empty()) {
+    Complain(
+        absl::StrCat("warning: the former file is kept as ", Escape(*kept),
+                     ", because this backup is not known to continue it; "
+                     "restore that file if values are missing, or remove it"));
+  }
+  return kept.status();
 }
 
-ExitCode WriteSnapshot(const std::string& path, const std::string& cluster_name,
-                       const Backup& backup) {
-  if (ReplacesLostValues(path, cluster_name, backup)) {
-    Complain(absl::StrCat("cannot save the snapshot: ", Escape(path),
-                          " has the values of another cluster, and this backup "
-                          "has none; restore that file, or move it away"));
+ExitCode WriteSnapshot(const SnapshotArguments& arguments,
+                       const std::string& cluster_name,
+                       const TakenBackup& taken) {
+  const std::string& path = arguments.file;
+  const Backup& backup = taken.backup;
+  const absl::Status saved = arguments.is_forced
+                                 ? SaveSnapshotFile(path, cluster_name, backup)
+                                 : SaveAndKeepFormer(path, cluster_name, taken);
+  if (absl::IsAborted(saved)) {
+    Complain(absl::StrCat("cannot save the snapshot: ", saved.message()));
     return ExitCode::kRefused;
   }
-  const absl::Status saved = SaveSnapshotFile(path, cluster_name, backup);
   if (!saved.ok()) {
     const ExitCode code = Fail(kProgram, saved);
     return code == ExitCode::kInvalid ? code : ExitCode::kOutput;
@@ -136,18 +142,18 @@ ExitCode SaveSnapshot(const ClientOptions& options,
     const absl::StatusOr<Backup> backup =
         BackUpJournal(arguments.from, arguments.cluster);
     if (!backup.ok()) return Fail(kProgram, AboutFile(backup.status()));
-    return WriteSnapshot(arguments.file, arguments.cluster, *backup);
+    return WriteSnapshot(arguments, arguments.cluster, {*backup});
   }
   const Asked status = AskOrRefuse(
       options, {.operation = LocalOperation::kStatus}, "cannot get the status");
   if (!status.reply.has_value()) return status.exit_code;
   const AgentStatus agent = status.reply->status.value_or(AgentStatus());
-  const absl::StatusOr<Backup> backup =
+  const absl::StatusOr<TakenBackup> backup =
       ReadBackup(options, agent, !arguments.is_tokens_only);
   if (!backup.ok())
     return Refuse(options, "cannot save the snapshot",
                   NoAnswer(backup.status()));
-  return WriteSnapshot(arguments.file, agent.cluster_name, *backup);
+  return WriteSnapshot(arguments, agent.cluster_name, *backup);
 }
 
 ExitCode ShowSnapshot(const SnapshotArguments& arguments, bool as_json) {

@@ -16,6 +16,7 @@ struct SnapshotArguments {
   std::string
       from;  // for save: a data directory or journal, in place of an agent
   bool is_tokens_only = false;            // for save
+  bool is_forced = false;                 // for save
   std::string cluster = kDefaultCluster;  // unless an agent is asked
 };
 
