@@ -91,6 +91,11 @@ absl::StatusOr<Backup> BackupOfStoredLog(const SavedState& saved) {
       ValuesOf(*table)};
 }
 
+bool IsOrderedRestore(const Backup& pending) {
+  return pending.use == Backup::Use::kOrdered && !pending.values.empty() &&
+         pending.memory.votes.configured_at == LogIndex();
+}
+
 absl::StatusOr<StateChange> PrepareStart(const SavedState& saved,
                                          const Memory& memory,
                                          const Boxed<Backup>& pending,

@@ -24,6 +24,10 @@ absl::StatusOr<LockTable> OpenStoredLog(const SavedState& saved,
 // With the values as of the last entry, whether it is committed or not.
 absl::StatusOr<Backup> BackupOfStoredLog(const SavedState& saved);
 
+// Whether `snapshot restore` has provided these values. Those of a member's own
+// log have its position.
+bool IsOrderedRestore(const Backup& pending);
+
 // What a driver saves before it creates a node that has `memory`. If the node
 // cannot continue under the saved id, the change drops the log and keeps its
 // values. `pending` is the last StateChange::restore that was saved.

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/checksum.h"
+#include "engine/lifecycle/stored_log.h"
 #include "engine/types/fingerprint.h"
 
 namespace cachalot {
@@ -57,6 +58,17 @@ bool IsRestoreOver(const LockTable& table, const Backup& backup,
   if (progress.source == 0) return !FindMarker(table).empty();
   return progress.source == source ? progress.taken >= TotalOf(backup)
                                    : progress.closed_until == ClusterTime();
+}
+
+// Whether this process has brought a backup to a cluster that took the same one
+// earlier, and whose clients may have changed the values since.
+bool RepeatsRestore(const NodeCore& core, const Backup& backup,
+                    uint64_t source) {
+  return IsOrderedRestore(backup) && core.options.memory.has_value() &&
+         core.options.memory->cluster != core.identity.cluster &&
+         core.client.quarantine_end() <= core.now.fast &&
+         core.table().restore().source == source &&
+         IsRestoreOver(core.table(), backup, source);
 }
 
 bool MaySendPart(const NodeCore& core, Backup::Use use) {
@@ -162,12 +174,23 @@ void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
   if (core.phase != Phase::kMember) return;
   const Backup& pending = *salvage_.pending;
   if (pending.memory.cluster == core.identity.cluster) {
-    // A cluster that commits has these values, or later ones.
+    // A cluster that commits has these values, or later ones. An operator who
+    // wanted the earlier ones must learn that the old cluster has resumed.
     if (!has_caught_up) return;
+    if (IsOrderedRestore(pending)) salvage_.orphans.push_back(pending);
     salvage_.pending.reset();
     return Save(core, metadata);
   }
   if (source_ == 0) source_ = SourceOf(pending);
+  if (retry_at == SlowInstant::Never() &&
+      RepeatsRestore(core, pending, source_)) {
+    if (!has_caught_up) return;
+    Salvage settled = {.pending = salvage_.pending};
+    settled.Settle(core.table());
+    if (settled.orphans.empty()) return Finish(core, metadata);
+    salvage_.Settle(core.table());
+    return Save(core, metadata);
+  }
   const bool enters_open_table =
       pending.use == Backup::Use::kOrdered && Offers(core);
   if (IsRestoreOver(core.table(), pending, source_) ||

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/checksum.h"
+#include "engine/lifecycle/stored_log.h"
 #include "engine/storage/backup_file.h"
 #include "io/disk/snapshot_file.h"
 #include "io/disk/state_dir.h"
@@ -30,6 +31,7 @@ constexpr std::array kUses = {kOrdered, kSalvaged, kOutdated};
 constexpr std::array kPendingNames = {"values", "values.salvaged",
                                       "values.outdated"};
 constexpr absl::string_view kOrphanPrefix = "orphaned-values.";
+constexpr absl::string_view kUnrestoredSuffix = ".unrestored";
 // A status reply has room for so many.
 constexpr size_t kUnclaimedMax = 64;
 
@@ -117,9 +119,10 @@ absl::Status ValueFiles::Write(const std::string& path, const Backup& backup) {
 absl::Status ValueFiles::WriteOrphan(const Backup& backup) {
   const uint64_t hash =
       Checksum(EncodeBackup(cluster_name_, {.values = backup.values}));
-  const std::string path = absl::StrCat(directory_, "/", kOrphanPrefix,
-                                        backup.memory.cluster.ToShortString(),
-                                        ".", absl::Hex(hash, absl::kZeroPad16));
+  const std::string path = absl::StrCat(
+      directory_, "/", kOrphanPrefix, backup.memory.cluster.ToShortString(),
+      ".", absl::Hex(hash, absl::kZeroPad16),
+      IsOrderedRestore(backup) ? kUnrestoredSuffix : "");
   if (absl::Status written = Write(path, backup); !written.ok()) return written;
   LogTo(log_.get(), LogEvent::kValuesOrphaned, [&] {
     return LogText{Describe(Escape(path)),
@@ -165,6 +168,12 @@ std::string ValueFiles::Describe(absl::string_view path) {
     return absl::StrCat(
         "the values of this member's former log wait in ", path,
         " until it has caught up with a cluster; keep that file");
+  }
+  if (absl::EndsWith(path, kUnrestoredSuffix)) {
+    return absl::StrCat(
+        "the backup was not restored, or only in part, and is saved in ", path,
+        ": remove that file, or stop all members, empty all their directories, "
+        "and restore the backup again");
   }
   return absl::StrCat(
       "values of an earlier cluster were not carried over, and are saved in ",

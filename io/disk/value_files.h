@@ -23,6 +23,7 @@ namespace cachalot {
 //
 //   values, values.salvaged, values.outdated  StateChange::restore, by its use
 //   orphaned-values.CLUSTER.HASH              one of StateChange::orphans
+//   orphaned-values.CLUSTER.HASH.unrestored   the same, of `snapshot restore`
 //
 // Releases before 0.11.0 read `values`, and ignore the other files.
 //

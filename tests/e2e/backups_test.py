@@ -80,6 +80,32 @@ class BackupsTest(RunbookTest):
         self.save(agent)
         self.assertIn("not empty", run(*restore).stderr)
 
+    def assert_restore_is_reported(self, running):
+        self.store(running, "k", "bad")
+        output_of(PROGRAM, "snapshot", "restore", self.backup, self.folder / "late")
+        late = self.start("late", join=running)
+        await_true("the problem", lambda: "was not restored" in late.run("status").stdout)
+        await_true("the log", lambda: "was not restored" in late.log.read_text())
+        self.assertNotIn("are restored", late.log.read_text())
+        self.assertEqual(values_in(*late.ask("status")["orphaned_values"]), {"k": "good"})
+
+    def test_a_restore_that_meets_the_old_cluster_is_reported(self):
+        agent = self.start_with_value("n1", "good")
+        self.save(agent)
+        self.assert_restore_is_reported(agent)
+
+    def test_a_restore_that_meets_an_earlier_one_of_its_backup_is_reported(self):
+        with self.start_with_value("n1", "good") as agent:
+            self.save(agent)
+        self.assert_restore_is_reported(self.restore("n2"))
+
+    def test_a_restore_announces_that_it_overrides_a_hold(self):
+        (agent,) = self.start_cluster(1)
+        self.succeed(agent, "upgrade", "hold")
+        self.save(agent)
+        result = run(PROGRAM, "snapshot", "restore", self.backup, self.folder / "new")
+        self.assertIn("upgrade hold", result.stderr)
+
 
 if __name__ == "__main__":
     unittest.main()

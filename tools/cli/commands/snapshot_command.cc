@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "engine/storage/backup_file.h"
+#include "engine/types/features.h"
 #include "engine/types/ids.h"
 #include "io/disk/backup_series.h"
 #include "io/disk/offline.h"
@@ -94,6 +95,19 @@ absl::StatusOr<FencingToken> RestoreForOwner(
 bool BelongsToRoot(const std::string& path) {
   struct stat status;
   return stat(path.c_str(), &status) == 0 && status.st_uid == 0;
+}
+
+void WarnAboutRestore(const Backup& backup) {
+  if (backup.values.empty()) {
+    Complain("the backup has no values, only the highest token");
+  }
+  for (const auto& [key, value] : backup.values) {
+    if (key != kUpgradeHoldKey) continue;
+    Complain(
+        "the backup has an upgrade hold, but a new cluster enables all "
+        "features of its founders; to be able to roll back, start them with "
+        "the former release");
+  }
 }
 
 absl::Status SaveAndKeepFormer(const std::string& path,
@@ -181,10 +195,8 @@ ExitCode RestoreSnapshot(const SnapshotArguments& arguments) {
   const std::string created = FindFirstMissing(arguments.directory);
   const absl::StatusOr<FencingToken> last = RestoreForOwner(arguments);
   if (!last.ok()) return Fail(kProgram, AboutFile(last.status()));
-  if (const auto backup = ReadSnapshotFile(arguments.file, arguments.cluster);
-      backup.ok() && backup->values.empty()) {
-    Complain("the backup has no values, only the highest token");
-  }
+  const auto backup = ReadSnapshotFile(arguments.file, arguments.cluster);
+  if (backup.ok()) WarnAboutRestore(*backup);
   if (BelongsToRoot(arguments.directory)) {
     Complain(absl::StrCat(
         "the restored files belong to root; if the agent runs as another "
