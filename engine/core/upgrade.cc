@@ -129,13 +129,18 @@ UpgradeStatus FindUpgradeStatus(const NodeCore& core, bool has_table_copy) {
   status.members.resize(std::min(status.members.size(), kListedMax));
   status.older.resize(std::min(status.older.size(), kListedMax));
   const Configuration& configuration = core.consensus.configuration();
-  if (!has_table_copy || configuration.is_new) return status;
+  // After a restart without a quorum, the log is there but is not applied.
+  const bool has_log =
+      has_table_copy ||
+      (core.leader().IsNone() && core.consensus.last_index() > LogIndex());
+  if (!has_log || configuration.is_new) return status;
   // A log with a feature closes the way back, even before it is committed.
   const uint32_t pending = core.options.features & ~configuration.features;
   for (size_t bit = 0; bit < kFeatureNames.size(); ++bit) {
     if ((pending >> bit & 1) != 0)
       status.pending.emplace_back(kFeatureNames.at(bit));
   }
+  if (!has_table_copy) return status;
   status.is_held = IsUpgradeHeld(core);
   if (pending == 0) {
     status.state = State::kFinal;

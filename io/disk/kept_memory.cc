@@ -68,6 +68,7 @@ void TellForced(Logger* log, const Memory& memory, const std::string& path) {
                                 ": unless a member of that cluster answers "
                                 "first, the new one starts with tokens above ",
                                 memory.tokens_seen.ToString(),
+                                ", and any pending or held upgrade is finalized"
                                 "; remove force_bootstrap (--force-bootstrap) "
                                 "before the next start"),
                    {{"state_dir", path},

@@ -283,7 +283,12 @@ Answer NodeDriver::Recover(bool is_confirmed) {
   if (!node.FindUpgrade().pending.empty()) {
     absl::StrAppend(&answer.text,
                     "\nA new cluster has all features of release ", kVersion,
-                    ", so the upgrade cannot be rolled back afterwards.");
+                    ", so the upgrade cannot be rolled back afterwards, even "
+                    "if it is held.");
+  } else if (!node.has_table_copy() && !node.consensus().IsVoter(node.id())) {
+    absl::StrAppend(
+        &answer.text, "\nIf an upgrade to release ", kVersion,
+        " is pending or held, it cannot be rolled back afterwards.");
   }
   if (const Address newcomer = node.Diagnose().newcomer; !newcomer.IsNone()) {
     absl::StrAppend(&answer.text, "\nIf the cluster at ", newcomer.ToString(),

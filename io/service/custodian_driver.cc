@@ -92,14 +92,18 @@ void CustodianDriver::LogSubmission(const RequestSubmitted& submitted) {
       std::holds_alternative<ReleaseRequest>(submitted.body);
   if (is_release && !Logs(log, LogEvent::kLockReleased)) return;
   const NodeCall& call = *custodian_.FindCall(submitted.request);
-  if (const auto* revoke = std::get_if<RevokeRequest>(&submitted.body)) {
+  const auto name_caller = [&] {
     const ClientConnection* const caller =
         custodian_.FindClient(call.connection);
     const absl::string_view name =
         caller == nullptr ? "this agent" : caller->description.view();
-    revoking_[submitted.request] = {
-        *revoke,
-        absl::StrCat(call.connection == kEmbedder ? "this process" : name)};
+    return absl::StrCat(call.connection == kEmbedder ? "this process" : name);
+  };
+  if (const auto* revoke = std::get_if<RevokeRequest>(&submitted.body)) {
+    revoking_[submitted.request] = {*revoke, name_caller()};
+  } else if (std::string what = NameAdminRequest(submitted.body);
+             !what.empty()) {
+    administering_[submitted.request] = {std::move(what), name_caller()};
   }
   if (!is_release) return;
   if (call.key.empty()) return;  // it has expired, or another agent has it
@@ -137,6 +141,9 @@ void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
       if (!IsAnchor(order.key))
         LogRevoked(log, order.key, by, order.reason, answer);
       revoking_.erase(found);
+    } else if (const auto asked = administering_.extract(request)) {
+      const auto& [what, by] = asked.mapped();
+      LogAdminRequest(log, what, by, answer);
     }
   }
   Call<&Custodian::OnAnswer>(TurnTime(), request, std::move(answer));

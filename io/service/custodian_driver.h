@@ -85,6 +85,8 @@ class CustodianDriver {
   Custodian custodian_;
   // Unanswered revocations, with who has ordered each.
   std::map<RequestId, std::pair<RevokeRequest, std::string>> revoking_;
+  // The same for NameAdminRequest().
+  std::map<RequestId, std::pair<std::string, std::string>> administering_;
   std::vector<EmbedderEvent> delivering_;
   Now now_;
   bool is_now_fresh_ = false;  // TurnTime() has read it in this turn

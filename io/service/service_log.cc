@@ -1,6 +1,7 @@
 #include "io/service/service_log.h"
 
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "io/os/escape.h"
@@ -161,6 +162,26 @@ void LogRevoked(Logger* log, absl::string_view key, absl::string_view by,
     made.fields.push_back({"by", std::string(by)});
     made.fields.push_back({"reason", std::string(reason)});
     return made;
+  });
+}
+
+std::string NameAdminRequest(const Request& request) {
+  if (const auto* raise = std::get_if<RaiseTokensRequest>(&request))
+    return "raise-tokens " + raise->floor.ToString();
+  if (std::holds_alternative<EndQuarantineRequest>(request))
+    return "end-quarantine";
+  if (std::holds_alternative<FinalizeUpgradeRequest>(request))
+    return "upgrade finalize";
+  return "";
+}
+
+void LogAdminRequest(Logger* log, const std::string& request,
+                     const std::string& by, const Answer& answer) {
+  LogTo(log, LogEvent::kAdminRequest, [&] {
+    const std::string outcome(OutcomeName(answer.outcome));
+    return LogText{
+        absl::StrCat(request, ", requested by ", Escape(by), ": ", outcome),
+        {{"request", request}, {"by", by}, {"outcome", outcome}}};
   });
 }
 

@@ -39,6 +39,11 @@ void LogBelief(Logger* log, absl::string_view key, absl::string_view owner,
                FencingToken token, Belief belief, LossReason reason,
                absl::string_view words = {});
 
+// The command of a request that changes the cluster for good; otherwise empty.
+std::string NameAdminRequest(const Request& request);
+void LogAdminRequest(Logger* log, const std::string& request,
+                     const std::string& by, const Answer& answer);
+
 }  // namespace cachalot
 
 #endif  // IO_SERVICE_SERVICE_LOG_H_

@@ -115,6 +115,10 @@ constexpr LogEventInfo kEvents[] = {
     {kLockRevoked, kWarning, "lock_revoked",
      "key, owner, token, holder, by, reason"},
     {kValuesOrphaned, kError, "values_orphaned", "path, cluster, values"},
+    {kUpgradeScheduled, kWarning, "upgrade_scheduled",
+     "features, finalizes_in_ms"},
+    {kUpgradeFinalized, kWarning, "upgrade_finalized", "features"},
+    {kAdminRequest, kInfo, "admin_request", "request, by, outcome"},
 };
 
 }  // namespace

@@ -103,6 +103,9 @@ enum class LogEvent : uint8_t {
   kServiceDegraded,
   kLockRevoked,
   kValuesOrphaned,
+  kUpgradeScheduled,
+  kUpgradeFinalized,
+  kAdminRequest,
 };
 
 struct LogEventInfo {

@@ -159,7 +159,18 @@ void LogObserver::Look(FastInstant now) {
     WriteMember(*EventOf(news.change), news);
   }
   LookAtSurvival();
+  LookAtUpgrade();
   LookForCluster(now);
+}
+
+void LogObserver::LookAtUpgrade() {
+  // FindUpgrade() lists all members, which is too much for every second.
+  const Consensus& consensus = node_->consensus();
+  const bool lacks_features =
+      consensus.last_index() > LogIndex() &&
+      (node_->options().features & ~consensus.configuration().features) != 0;
+  if (lacks_features || upgrade_.is_pending())
+    upgrade_.Look(node_->FindUpgrade());
 }
 
 void LogObserver::LookForCluster(FastInstant now) {

@@ -13,6 +13,7 @@
 #include "engine/types/survival.h"
 #include "io/telemetry/flap_filter.h"
 #include "io/telemetry/log.h"
+#include "io/telemetry/upgrade_log.h"
 
 namespace cachalot {
 
@@ -37,6 +38,7 @@ class LogObserver : public Observer {
 
  private:
   void LookAtSurvival();
+  void LookAtUpgrade();
   void LookForCluster(FastInstant now);
   std::string NameOf(NodeId id) const;
   // "n1, n2, n3", escaped.
@@ -87,6 +89,7 @@ class LogObserver : public Observer {
   Observer* const next_;
   const Node* node_ = nullptr;
 
+  UpgradeLog upgrade_{log_};
   FlapFilter flaps_;
   FastInstant now_;  // of the last Look()
   FastInstant next_look_;

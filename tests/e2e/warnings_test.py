@@ -57,6 +57,17 @@ class WarningsTest(unittest.TestCase):
         self.assertIn("access denied", agent.run("try", "k").stdout)
         self.assertEqual(run(PROGRAM, "access", "check", rules).returncode, 2)
 
+    def test_what_cannot_be_undone_is_logged(self):
+        agent = self.start()
+        for command in "raise-tokens 7", "end-quarantine --yes", "upgrade finalize --yes":
+            agent.run(*command.split())
+            line = command.removesuffix(" --yes") + ", requested by"
+            await_true(line, lambda: line in agent.log.read_text())
+
+    def test_a_hold_says_that_nothing_is_left_to_hold(self):
+        hold = PROGRAM, "upgrade", "hold", "--agent", self.start().socket
+        await_true("the note", lambda: "applies to the next" in run(*hold).stderr)
+
     def start_with_certificates(self):
         output_of(PROGRAM, "cert", "ca", "--dir", self.folder)
         files = output_of(PROGRAM, "cert", "node", "n1", "--dir", self.folder).split()

@@ -29,14 +29,18 @@ std::string UpgradeInWords(const UpgradeStatus& upgrade) {
       return absl::StrCat(upgrade.is_held ? "held; " : "",
                           "not yet upgraded: ", older, pending);
     case kPending:
-      return absl::StrCat("finalized automatically in ",
+      return absl::StrCat("will be finalized automatically in ",
                           absl::FormatDuration(absl::Ceil(upgrade.finalizes_in,
                                                           absl::Minutes(1))),
                           pending);
     case kHeld:
       return "held until `cachalot upgrade finalize`" + pending;
   }
-  return "not known here; ask a voter that runs 0.11.0 or later";
+  if (!upgrade.pending.empty()) return "waits for a quorum" + pending;
+  // Only an older agent lists no member, not even itself.
+  return upgrade.members.empty()
+             ? "not known here; ask a voter that runs 0.11.0 or later"
+             : "not known here; ask a voter that has a leader";
 }
 
 std::string ReleasesInWords(const UpgradeStatus& upgrade) {

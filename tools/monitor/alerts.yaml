@@ -90,6 +90,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a problem with an address, a link, a file, a certificate, a rule, a zone, a disk or elections"
           action: "Run `cachalot status` there, which says what to do."
+      - alert: CachalotUpgradeFinalizesSoon
+        # Three days outlast a weekend.
+        expr: min by (job) (cachalot_upgrade_finalizes_in_seconds >= 0 and cachalot_has_leader == 1) < 3 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The upgrade will be finalized within three days, and cannot be rolled back afterwards"
+          action: "Run `cachalot upgrade hold` to keep the way back, or `cachalot upgrade finalize --yes`."
       - alert: CachalotManyElections
         expr: increase(cachalot_elections_started_total{reason="no_leader"}[10m]) > 3
         for: 0m

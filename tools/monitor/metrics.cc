@@ -229,6 +229,11 @@ std::string FormatMetrics(const AgentStatus& status,
   metrics.Gauge("cachalot_upgrade_pending_features",
                 "Features that wait until an upgrade is finalized.",
                 status.upgrade.pending.size());
+  metrics.Gauge("cachalot_upgrade_finalizes_in_seconds",
+                "Time until an upgrade is finalized automatically, or -1.",
+                status.upgrade.state == UpgradeStatus::State::kPending
+                    ? status.upgrade.finalizes_in
+                    : absl::Seconds(-1));
   metrics.Gauge("cachalot_problems",
                 "Number of problems that `cachalot status` reports.",
                 status.problems.size());

@@ -83,6 +83,14 @@ TEST_F(UpgradeTest, AHoldFromBeforeTheUpgradeLastsUntilItIsErased) {
   EXPECT_EQ(StateAfter(kSoak), kFinal);
 }
 
+TEST_F(UpgradeTest, AVoterThatRestartsWithoutAQuorumKnowsWhatIsPending) {
+  StartOld(3);
+  cluster_.Kill(2);
+  cluster_.Kill(3);
+  Install(1);
+  EXPECT_FALSE(cluster_.node(1).FindUpgrade().pending.empty());
+}
+
 TEST_F(UpgradeTest, NothingIsFinalizedWhileAVoterIsOlderOrDown) {
   StartOld(3);
   UpgradeAll(2);

@@ -27,6 +27,24 @@ tests:
       - {alertname: CachalotNoTargets, eval_time: 19m, exp_alerts: []}
       - {alertname: CachalotNoAgentReady, eval_time: 20m, exp_alerts: []}
 
+  - name: an upgrade alerts in its last days, until it is held
+    interval: 1m
+    input_series:
+      - series: cachalot_upgrade_finalizes_in_seconds{job="cachalot", instance="a"}
+        values: 604800x9 200000x9 -1x9
+      - series: cachalot_has_leader{job="cachalot", instance="a"}
+        values: 1x29
+    alert_rule_test:
+      - {alertname: CachalotUpgradeFinalizesSoon, eval_time: 9m, exp_alerts: []}
+      - alertname: CachalotUpgradeFinalizesSoon
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: cachalot}
+            exp_annotations:
+              summary: "The upgrade will be finalized within three days, and cannot be rolled back afterwards"
+              action: "Run `cachalot upgrade hold` to keep the way back, or `cachalot upgrade finalize --yes`."
+      - {alertname: CachalotUpgradeFinalizesSoon, eval_time: 29m, exp_alerts: []}
+
   - name: discovery loses one target, and then the last
     interval: 1m
     input_series:

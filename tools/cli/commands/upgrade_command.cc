@@ -46,6 +46,14 @@ ExitCode ReportUpgradeStep(const ClientOptions& options, bool is_done,
       {{"outcome", OutcomeName(Outcome::kOk)}, {"is_done", is_done}}));
 }
 
+bool IsUpgradeFinal(const ClientOptions& options) {
+  const auto reply =
+      AskQuietly(options, {.operation = LocalOperation::kStatus});
+  return reply.has_value() &&
+         reply->status.value_or(AgentStatus()).upgrade.state ==
+             UpgradeStatus::State::kFinal;
+}
+
 ExitCode HoldUpgrade(const ClientOptions& options, bool is_held) {
   const Answer answer = WriteHold(options, is_held);
   if (answer.outcome != Outcome::kOk) {
@@ -53,12 +61,16 @@ ExitCode HoldUpgrade(const ClientOptions& options, bool is_held) {
                   is_held ? "cannot hold the upgrade" : "cannot end the hold",
                   answer);
   }
+  if (is_held && !options.json && IsUpgradeFinal(options)) {
+    Complain("no upgrade is pending, so the hold applies to the next one");
+  }
   return ReportUpgradeStep(
       options, /*is_done=*/true,
-      is_held ? "held: no upgrade is finalized until `cachalot upgrade "
-                "finalize` or `resume`"
-              : "resumed: an upgrade is finalized once all members have run "
-                "the new release for seven days");
+      is_held
+          ? "held: no upgrade is finalized until `cachalot upgrade "
+            "finalize` or `resume`, or until a new cluster replaces this one"
+          : "resumed: an upgrade is finalized once all members have run "
+            "the new release for seven days");
 }
 
 ExitCode FinalizeUpgrade(const ClientOptions& options,
