@@ -12,6 +12,15 @@
 #include "io/secure/key_ring.h"
 
 namespace cachalot {
+namespace {
+
+// A working name service answers within these times, so that no client is
+// denied between the reading of a rule and that answer. A change of the files
+// is noticed within two seconds, and must apply within three.
+constexpr absl::Duration kAccountTimeoutAtStart = absl::Seconds(1);
+constexpr absl::Duration kAccountTimeoutAtReload = absl::Milliseconds(500);
+
+}  // namespace
 
 CredentialFiles::~CredentialFiles() {
   if (!thread_.joinable()) return;
@@ -30,19 +39,22 @@ absl::StatusOr<Credentials> CredentialFiles::Load() {
         "exclusive: use one of them");
   }
   Credentials credentials;
-  const absl::Status status = Read(credentials);
+  const absl::Status status = Read(credentials, kAccountTimeoutAtStart);
   if (!status.ok()) return status;
   return credentials;
 }
 
-absl::Status CredentialFiles::Read(Credentials& credentials) {
+absl::Status CredentialFiles::Read(Credentials& credentials,
+                                   absl::Duration lookup_timeout) {
   stamp_ = Stamp();
   absl::Status status = ReadSecurity(credentials);
   if (paths_.access_file.empty()) return status;
   absl::StatusOr<AccessRules> rules =
-      AccessRules::Load(paths_.access_file, rules_.get());
+      AccessRules::Load(paths_.access_file, /*find=*/nullptr);
   status.Update(rules.status());
   if (rules.ok()) {
+    if (watches_) accounts_.Refresh(rules->ListAccounts(), lookup_timeout);
+    ApplyAccounts(*rules);
     rules_ = std::make_shared<const AccessRules>(*std::move(rules));
     credentials.rules = rules_;
   }
@@ -77,6 +89,8 @@ absl::Status CredentialFiles::Start(Use use, std::shared_ptr<Logger> log,
                                     bool watches) {
   use_ = std::move(use);
   log_ = std::move(log);
+  watches_ = watches;
+  if (!watches && rules_ != nullptr) LookUpNames();
   if (!watches || stamp_.empty()) return absl::OkStatus();
   absl::StatusOr<std::thread> thread = StartQuietThread([this] { Watch(); });
   if (!thread.ok()) return thread.status();
@@ -95,7 +109,7 @@ absl::Status CredentialFiles::Reload() {
 
 absl::Status CredentialFiles::ReadAgain(bool is_retry) {
   Credentials credentials;
-  const absl::Status status = Read(credentials);
+  const absl::Status status = Read(credentials, kAccountTimeoutAtReload);
   problem_ = status;
   use_(std::move(credentials), status);
   if (status.ok()) {
@@ -114,9 +128,17 @@ absl::Status CredentialFiles::ReadAgain(bool is_retry) {
 
 void CredentialFiles::LookUpNames() {
   auto rules = std::make_shared<AccessRules>(*rules_);
-  if (!rules->LookUpNames(rules_.get())) return;
+  if (!ApplyAccounts(*rules)) return;
   rules_ = std::move(rules);
   use_({.rules = rules_}, problem_);
+}
+
+bool CredentialFiles::ApplyAccounts(AccessRules& rules) const {
+  return rules.LookUpNames(
+      [this](const std::string& account) {
+        return watches_ ? accounts_.Find(account) : LookUpAccount(account);
+      },
+      rules_.get());
 }
 
 // stat(2) follows links, which Kubernetes exchanges, and inotify(7) does not.
@@ -149,7 +171,9 @@ void CredentialFiles::Watch() {
     if (std::exchange(last, stamp) != stamp) continue;
     if (stamp != stamp_ || (!problem_.ok() && look % kLooksPerRetry == 0)) {
       ReadAgain(/*is_retry=*/stamp == stamp_).IgnoreError();
-    } else if (rules_ != nullptr && look % kLooksPerLookUp == 0) {
+    } else if (rules_ != nullptr) {
+      if (look % kLooksPerLookUp == 0)
+        accounts_.Refresh(rules_->ListAccounts(), absl::ZeroDuration());
       LookUpNames();
     }
   }

@@ -11,7 +11,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "io/local/access_rules.h"
+#include "io/local/account_cache.h"
 #include "io/secure/certificate_files.h"
 #include "io/secure/secure_stream.h"
 #include "io/telemetry/log.h"
@@ -48,6 +50,8 @@ class CredentialFiles {
   const std::string& name() const { return name_; }
 
   // After Load(). If it `watches`, a thread looks at the files each second.
+  // Otherwise nothing would apply a late answer of the name service, so this
+  // call and Reload() wait for it.
   // `log` may be null. Errors: ResourceExhausted (no thread).
   absl::Status Start(Use use, std::shared_ptr<Logger> log, bool watches);
   // After Start(), on any thread.
@@ -55,12 +59,13 @@ class CredentialFiles {
   absl::Status Reload();
 
  private:
-  absl::Status Read(Credentials& credentials);
+  absl::Status Read(Credentials& credentials, absl::Duration lookup_timeout);
   absl::Status ReadSecurity(Credentials& credentials);
   // With the mutex. `is_retry`: a failure is no news.
   absl::Status ReadAgain(bool is_retry);
   // With the mutex. Users and groups come and go while the file stays.
   void LookUpNames();
+  bool ApplyAccounts(AccessRules& rules) const;
   // Changes when one of the files does; empty if there are none.
   std::string Stamp() const;
   void Watch();
@@ -70,6 +75,8 @@ class CredentialFiles {
   Use use_;
   std::shared_ptr<Logger> log_;
   std::thread thread_;
+  AccountCache accounts_;
+  bool watches_ = true;
 
   std::mutex mutex_;  // guards the rest
   std::condition_variable has_stopped_;

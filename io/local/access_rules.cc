@@ -136,7 +136,7 @@ absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
 }
 
 absl::StatusOr<AccessRules> AccessRules::Parse(absl::string_view text,
-                                               const AccessRules* former) {
+                                               const FindAccount& find) {
   AccessRules all;
   int number = 0;
   bool has_administrator = false;
@@ -161,7 +161,7 @@ absl::StatusOr<AccessRules> AccessRules::Parse(absl::string_view text,
     }
     all.rules_.push_back(*std::move(rule));
   }
-  all.LookUpNames(former);
+  if (find != nullptr) all.LookUpNames(find, nullptr);
   if (has_administrator) return all;
   return absl::InvalidArgumentError(
       "these rules lock all administrators out: add one such as \"user:root "
@@ -169,31 +169,36 @@ absl::StatusOr<AccessRules> AccessRules::Parse(absl::string_view text,
 }
 
 absl::StatusOr<AccessRules> AccessRules::Load(const std::string& path,
-                                              const AccessRules* former) {
+                                              const FindAccount& find) {
   const absl::StatusOr<std::string> text =
       ReadSmallFile(path, "the access file");
   if (!text.ok()) return text.status();
-  absl::StatusOr<AccessRules> rules = Parse(*text, former);
+  absl::StatusOr<AccessRules> rules = Parse(*text, find);
   if (rules.ok()) return rules;
   return absl::InvalidArgumentError(
       absl::StrCat("access file ", path, ": ", rules.status().message()));
 }
 
-bool AccessRules::LookUpNames(const AccessRules* former) {
+std::vector<std::string> AccessRules::ListAccounts() const {
+  std::vector<std::string> accounts;
+  for (const auto& [who, account] : accounts_) accounts.push_back(who);
+  return accounts;
+}
+
+bool AccessRules::LookUpNames(const FindAccount& find,
+                              const AccessRules* former) {
   bool has_changed = false;
   for (auto& [who, account] : accounts_) {
-    const auto [kind, name] = SplitWho(who);
-    const absl::StatusOr<uid_t> found =
-        kind == "user" ? FindUser(name) : FindGroup(name);
+    const absl::StatusOr<uint32_t> found = find(who);
     const Account before = account;
-    account.is_unknown = !found.ok();
+    account.lookup = found.status();
     if (found.ok()) {
       account.number = *found;
     } else if (former != nullptr && former->accounts_.contains(who)) {
       account.number = former->accounts_.at(who).number;
     }
-    has_changed |= account.is_unknown != before.is_unknown ||
-                   account.number != before.number;
+    has_changed |=
+        account.lookup != before.lookup || account.number != before.number;
   }
   // The kernel names callers by number, and no caller has an empty name.
   for (Rule& rule : rules_) {
@@ -209,15 +214,19 @@ bool AccessRules::LookUpNames(const AccessRules* former) {
 std::vector<std::string> AccessRules::DescribeUnknownNames() const {
   std::vector<std::string> sentences;
   for (const auto& [who, account] : accounts_) {
-    if (!account.is_unknown) continue;
+    if (account.lookup.ok()) continue;
+    const bool is_late = absl::IsUnavailable(account.lookup);
     const auto [kind, name] = SplitWho(who);
     sentences.push_back(absl::StrCat(
-        "line ", account.line, ": unknown ", kind, " \"", Escape(name), "\", ",
+        "line ", account.line,
+        is_late ? ": the name service does not answer for the " : ": unknown ",
+        kind, " \"", Escape(name), "\", ",
         account.number.has_value()
             ? absl::StrCat("whose rules still apply to its former id ",
                            *account.number)
             : "whose rules allow nothing",
-        "; correct or remove them"));
+        is_late ? "; repair it, or write the numeric id"
+                : "; correct or remove them"));
   }
   return sentences;
 }

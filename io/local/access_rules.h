@@ -2,15 +2,18 @@
 #define IO_LOCAL_ACCESS_RULES_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "engine/agent/access.h"
 #include "engine/base/shared_bytes.h"
+#include "io/local/account_cache.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
 
@@ -42,19 +45,24 @@ class AccessRules {
  public:
   // Users of this machine may do everything, others may take and read locks.
   static AccessRules Default();
-  // Includes LookUpNames().
-  // Errors: InvalidArgument, with the number of the line.
-  static absl::StatusOr<AccessRules> Parse(absl::string_view text,
-                                           const AccessRules* former = nullptr);
-  // Errors: those of Parse() and ReadSmallFile(), with the path.
-  static absl::StatusOr<AccessRules> Load(const std::string& path,
-                                          const AccessRules* former = nullptr);
+  // LookUpAccount(), which may wait for a directory server, or a cache of it.
+  using FindAccount =
+      std::function<absl::StatusOr<uint32_t>(const std::string&)>;
 
-  // Looks users and groups up, which may wait for a directory server. The rule
-  // of an unknown name allows nothing, unless `former` has a number for it: a
-  // directory server that fails must not cost a holder its lock.
-  // Returns whether anything has changed.
-  bool LookUpNames(const AccessRules* former);
+  // Includes LookUpNames(), unless `find` is null.
+  // Errors: InvalidArgument, with the number of the line.
+  static absl::StatusOr<AccessRules> Parse(
+      absl::string_view text, const FindAccount& find = LookUpAccount);
+  // Errors: those of Parse() and ReadSmallFile(), with the path.
+  static absl::StatusOr<AccessRules> Load(
+      const std::string& path, const FindAccount& find = LookUpAccount);
+
+  // The users and groups that the rules name.
+  std::vector<std::string> ListAccounts() const;
+  // Looks them up. The rule of a name that is not found allows nothing, unless
+  // `former` has a number for it: a directory server that fails must not cost a
+  // holder its lock. Returns whether anything has changed.
+  bool LookUpNames(const FindAccount& find, const AccessRules* former);
 
   // A sentence for each user or group that was not found.
   std::vector<std::string> DescribeUnknownNames() const;
@@ -75,7 +83,7 @@ class AccessRules {
   };
   struct Account {
     int line = 0;  // of its first rule
-    bool is_unknown = false;
+    absl::Status lookup;
     std::optional<uint32_t> number;
   };
 

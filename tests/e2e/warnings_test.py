@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import signal
 import sys
 import tempfile
 import unittest
@@ -68,11 +69,31 @@ class WarningsTest(unittest.TestCase):
         hold = PROGRAM, "upgrade", "hold", "--agent", self.start().socket
         await_true("the note", lambda: "applies to the next" in run(*hold).stderr)
 
-    def start_with_certificates(self):
+    def test_a_name_service_that_hangs_delays_only_the_rules_that_need_it(self):
+        skip_without(self, "user-namespaces")
+        groups = self.folder / "group"
+        os.mkfifo(groups)  # its reader waits for a writer
+        rules = "user:root acquire,administer *\ngroup:staff read *\ncert:* read *\n"
+        script = f'mount --bind {groups} /etc/group && exec {PROGRAM} "$@"'
+        program = self.write("own", f"#!/bin/sh\nexec unshare -rm sh -c '{script}' - \"$@\"\n")
+        flags = "--access-file", self.write("access", rules)
+        agent = self.start_with_certificates(*flags, program=program)
+        self.assertIn('does not answer for the group "staff"', self.problems(agent))
+        files = output_of(PROGRAM, "cert", "client", "web-1", "--dir", self.folder).split()
+        # Without the list, so that the agent is the one that refuses.
+        remote = PROGRAM, "locks", "--agent", self.clients, *files[:files.index("--crl")]
+        output_of(*remote)
+        agent.process.send_signal(signal.SIGHUP)
+        output_of(PROGRAM, "cert", "revoke", "web-1", "--dir", self.folder)
+        await_true("the revocation", lambda: "revoked" in run(*remote).stderr)
+        agent.end(signal.SIGTERM)
+        self.assertEqual(agent.process.returncode, 0)
+
+    def start_with_certificates(self, *flags, program=PROGRAM):
         output_of(PROGRAM, "cert", "ca", "--dir", self.folder)
         files = output_of(PROGRAM, "cert", "node", "n1", "--dir", self.folder).split()
         self.clients = free_address()
-        return self.start(*files, "--clients", self.clients)
+        return self.start(*files, "--clients", self.clients, *flags, program=program)
 
     def test_a_client_certificate_near_its_end_is_reported_until_it_is_renewed(self):
         agent = self.start_with_certificates()

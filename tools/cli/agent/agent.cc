@@ -23,8 +23,8 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "io/api/coordinator.h"
+#include "io/api/credentials.h"
 #include "io/disk/state_dir.h"
-#include "io/local/access_rules.h"
 #include "io/local/path.h"
 #include "io/os/escape.h"
 #include "io/os/socket.h"
@@ -247,8 +247,9 @@ ExitCode RunAgent(AgentOptions options, const RereadOptions& reread) {
   const absl::StatusOr<std::string> socket = SocketPath(options);
   if (!socket.ok()) return Fail(kCommand, socket.status());
   if (!options.access_file.empty()) {
-    const auto rules = AccessRules::Load(options.access_file);
-    if (rules.ok()) WarnAboutRules(options.access_file, *rules);
+    const auto read =
+        CredentialFiles({.access_file = options.access_file}).Load();
+    if (read.ok()) WarnAboutRules(options.access_file, *read->rules);
   }
   StepRecorder::AllowFork();
   // A reader of the log that goes away must not end us.
