@@ -83,6 +83,14 @@ absl::StatusOr<LockTable> OpenStoredLog(const SavedState& saved,
   return table;
 }
 
+absl::Status CheckIdMark(NodeId saved, uint64_t id_mark) {
+  if (id_mark == 0 || saved.low == id_mark) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "the saved log is of a member that had no certificate, or one with "
+      "another name: start it as before, let it leave its cluster, and start "
+      "it again");
+}
+
 absl::StatusOr<Backup> BackupOfStoredLog(const SavedState& saved) {
   const absl::StatusOr<LockTable> table = ReplayStoredLog(saved);
   if (!table.ok()) return table.status();

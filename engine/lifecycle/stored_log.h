@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/boxed.h"
 #include "engine/locks/lock_table.h"
@@ -20,6 +21,9 @@ namespace cachalot {
 // of the reader.
 absl::StatusOr<LockTable> OpenStoredLog(const SavedState& saved,
                                         uint32_t features);
+
+// Whether a process with this NodeOptions::id_mark may resume as `saved`.
+absl::Status CheckIdMark(NodeId saved, uint64_t id_mark);
 
 // With the values as of the last entry, whether it is committed or not.
 absl::StatusOr<Backup> BackupOfStoredLog(const SavedState& saved);

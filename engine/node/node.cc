@@ -122,12 +122,9 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
   }
   absl::StatusOr<LockTable> table = OpenStoredLog(*saved, options.features);
   if (!table.ok()) return table.status();
-  if (options.id_mark != 0 && saved->identity.node.low != options.id_mark) {
-    return absl::InvalidArgumentError(
-        "the saved log is of a member that had no certificate, or one with "
-        "another name: start it as before, let it leave its cluster, and start "
-        "it again");
-  }
+  const absl::Status marked =
+      CheckIdMark(saved->identity.node, options.id_mark);
+  if (!marked.ok()) return marked;
   Node node(std::move(options), now, saved->identity);
   node.restore_ = ValueRestore(std::move(restore));
   node.Restore(*saved, *std::move(table));

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -17,10 +19,14 @@
 #include "io/discovery/resolver.h"
 #include "io/discovery/seeds.h"
 #include "io/disk/kept_memory.h"
+#include "io/disk/state_dir.h"
+#include "io/local/listener.h"
 #include "io/local/path.h"
+#include "io/os/directory_lock.h"
 #include "io/os/escape.h"
 #include "io/os/socket.h"
 #include "io/secure/certificates.h"
+#include "io/secure/openssl_check.h"
 #include "io/service/service_log.h"
 #include "io/telemetry/log_event.h"
 #include "io/thin/agent_driver.h"
@@ -116,11 +122,20 @@ absl::StatusOr<std::shared_ptr<Logger>> CreateLogger(LogFunction write,
   return Logger::Create(level, std::move(write));
 }
 
-// Null if the options name no socket.
-absl::StatusOr<std::unique_ptr<LocalServer>> CreateLocalServer(
+MemoryChoice ToMemoryChoice(const CoordinatorOptions& options, uint64_t salt) {
+  return {.state_dir = options.state_dir,
+          .data_dir = options.data_dir,
+          .fsync = options.fsync,
+          .cluster = options.cluster,
+          .bootstrap = options.bootstrap,
+          .force_bootstrap = options.force_bootstrap,
+          .salt = salt,
+          .on_failed_sync = options.on_failed_sync};
+}
+
+absl::StatusOr<LocalServerOptions> ToLocalServerOptions(
     const CoordinatorOptions& options, const Credentials& credentials,
-    LockService* service, Logger* log) {
-  if (options.local_socket.empty() && options.clients.empty()) return nullptr;
+    Logger* log) {
   LocalServerOptions local = {.path = options.local_socket,
                               .rules = credentials.rules,
                               .security = credentials.clients,
@@ -142,7 +157,47 @@ absl::StatusOr<std::unique_ptr<LocalServer>> CreateLocalServer(
     if (!group.ok()) return group.status();
     local.group = *group;
   }
-  return LocalServer::Create(std::move(local), service);
+  return local;
+}
+
+// Null if the options name no socket.
+absl::StatusOr<std::unique_ptr<LocalServer>> CreateLocalServer(
+    const CoordinatorOptions& options, const Credentials& credentials,
+    LockService* service, Logger* log) {
+  if (options.local_socket.empty() && options.clients.empty()) return nullptr;
+  auto local = ToLocalServerOptions(options, credentials, log);
+  if (!local.ok()) return local.status();
+  return LocalServer::Create(*std::move(local), service);
+}
+
+absl::Status CheckLocalServer(const CoordinatorOptions& options,
+                              const Credentials& credentials) {
+  const auto local = ToLocalServerOptions(options, credentials, nullptr);
+  if (!local.ok()) return local.status();
+  absl::Status status = CheckOpenSsl();
+  if (!local->path.empty())
+    status.Update(CheckCanListenAt(local->path, local->group));
+  return status;
+}
+
+absl::Status CheckRecorder(const CoordinatorOptions& options) {
+  if (options.record_dir.empty()) return absl::OkStatus();
+  absl::Status status = StepRecorder::CheckSize(options.record_bytes);
+  status.Update(StateDir::CheckWritable(options.record_dir));
+  status.Update(DirectoryLock::Check(options.record_dir));
+  const auto resolve = [](const std::string& path) {
+    std::error_code error;
+    return std::filesystem::weakly_canonical(
+        std::filesystem::absolute(path, error) / "lock", error);
+  };
+  for (const std::string& other : {options.state_dir, options.data_dir}) {
+    if (other.empty() || resolve(other) != resolve(options.record_dir))
+      continue;
+    status.Update(absl::InvalidArgumentError(
+        "--record names the state or data directory: give it a directory of "
+        "its own"));
+  }
+  return status;
 }
 
 // Hands what was read again to the driver's thread.
@@ -196,15 +251,7 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
       CreateLogger(std::move(options.log), options.log_level, threading);
   if (!log.ok()) return log.status();
   absl::StatusOr<KeptMemory> kept =
-      OpenMemory({.state_dir = options.state_dir,
-                  .data_dir = options.data_dir,
-                  .fsync = options.fsync,
-                  .cluster = options.cluster,
-                  .bootstrap = options.bootstrap,
-                  .force_bootstrap = options.force_bootstrap,
-                  .salt = seed,
-                  .on_failed_sync = std::move(options.on_failed_sync)},
-                 *log);
+      OpenMemory(ToMemoryChoice(options, seed), *log);
   if (!kept.ok()) return kept.status();
   const bool remembers_cluster =
       kept->remembers_cluster() && !options.force_bootstrap;
@@ -255,6 +302,28 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
        .may_found = may_found,
        .remembers_cluster = remembers_cluster});
   return parts;
+}
+
+std::vector<absl::Status> CheckParts(
+    CoordinatorOptions options, const absl::StatusOr<Preparation>& prepared) {
+  if (!prepared.ok()) {
+    options.clients.clear();  // it needs the certificates
+    return {prepared.status(),
+            CheckMemory(ToMemoryChoice(options, 0), /*id_mark=*/0),
+            CheckRecorder(options), CheckLocalServer(options, {})};
+  }
+  KeptMemory kept;
+  kept.keeps_log = !options.data_dir.empty();
+  if (kept.keeps_log || !options.state_dir.empty()) kept.memory.emplace();
+  NodeOptions node =
+      ToDriverOptions(options, prepared->seed, prepared->endpoints,
+                      prepared->sorted_seeds, std::move(kept))
+          .node;
+  if (node.address.port == 0) node.address.port = 1;  // any will do
+  if (node.name.empty()) node.name = node.address.ToString();
+  return {Validate(node), CheckMemory(ToMemoryChoice(options, 0), node.id_mark),
+          CheckRecorder(options),
+          CheckLocalServer(options, prepared->credentials)};
 }
 
 absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreatePartsOver(

@@ -2,10 +2,13 @@
 #define IO_API_COORDINATOR_PARTS_H_
 
 #include <memory>
+#include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "io/api/coordinator_options.h"
 #include "io/api/credentials.h"
+#include "io/api/preparation.h"
 #include "io/driver/driver.h"
 #include "io/driver/engine_driver.h"
 #include "io/local/server.h"
@@ -41,6 +44,11 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
 absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreatePartsOver(
     std::unique_ptr<EngineDriver> driver, std::shared_ptr<Logger> log,
     CoordinatorOptions options, const Credentials& credentials = {});
+
+// The result of each step of CreateParts() for a member, as far as it needs no
+// port and no journal. `prepared` is that of Prepare(options). Changes nothing.
+std::vector<absl::Status> CheckParts(
+    CoordinatorOptions options, const absl::StatusOr<Preparation>& prepared);
 
 }  // namespace cachalot
 

@@ -10,6 +10,7 @@
 #include "io/os/quiet_thread.h"
 #include "io/secure/certificates.h"
 #include "io/secure/key_ring.h"
+#include "io/secure/openssl_check.h"
 
 namespace cachalot {
 namespace {
@@ -65,6 +66,7 @@ absl::Status CredentialFiles::ReadSecurity(Credentials& credentials) {
   if (!paths_.key_file.empty()) {
     absl::StatusOr<KeyRing> ring = KeyRing::Load(paths_.key_file);
     if (!ring.ok()) return ring.status();
+    if (absl::Status usable = CheckTlsPolicy(); !usable.ok()) return usable;
     credentials.members = std::make_shared<StreamSecurity>(*std::move(ring));
   }
   if (paths_.certificates.empty()) return absl::OkStatus();

@@ -1,6 +1,7 @@
 #include "io/disk/kept_memory.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -19,6 +20,7 @@
 #include "engine/types/saved_state.h"
 #include "io/disk/journal_dir.h"
 #include "io/disk/state_dir.h"
+#include "io/os/directory_lock.h"
 #include "io/os/escape.h"
 #include "io/telemetry/log_event.h"
 
@@ -299,17 +301,32 @@ absl::Status CheckBootstrap(const MemoryChoice& choice, const Memory& memory,
   return absl::OkStatus();
 }
 
+// The last id in the metadata is that of the journal.
+absl::Status CheckResumedId(const MemoryChoice& choice, const Memory& memory,
+                            uint64_t id_mark) {
+  const std::vector<NodeId>& ids = memory.votes.ids;
+  const bool resumes = !ids.empty() && !choice.force_bootstrap &&
+                       !memory.HasGivenUp(ids.back()) &&
+                       JournalDir::HasFiles(choice.data_dir).value_or(false);
+  return resumes ? CheckIdMark(ids.back(), id_mark) : absl::OkStatus();
+}
+
 }  // namespace
 
-absl::Status CheckMemory(const MemoryChoice& choice) {
+absl::Status CheckMemory(const MemoryChoice& choice, uint64_t id_mark) {
   absl::Status status = CheckChoice(choice);
   const std::string& path =
       choice.data_dir.empty() ? choice.state_dir : choice.data_dir;
   if (!status.ok() || path.empty()) return status;
-  const auto memory = StateDir::Check(path, choice.cluster);
-  if (!memory.ok() || !memory->has_value()) return memory.status();
-  if (choice.data_dir.empty()) status = CheckNoLog(path);
-  status.Update(CheckBootstrap(choice, **memory, path));
+  const auto found = StateDir::Check(path, choice.cluster);
+  if (!found.ok() || access(path.c_str(), F_OK) != 0) return found.status();
+  const Memory memory = found->value_or(Memory());
+  status = DirectoryLock::Check(path);
+  status.Update(ValueFiles(path, choice.cluster).ReadPending(memory).status());
+  status.Update(CheckBootstrap(choice, memory, path));
+  status.Update(choice.data_dir.empty()
+                    ? CheckNoLog(path)
+                    : CheckResumedId(choice, memory, id_mark));
   return status;
 }
 

@@ -56,9 +56,10 @@ struct KeptMemory {
 absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
                                       std::shared_ptr<Logger> log);
 
-// The errors of OpenMemory() that can be found without the journal. Changes
-// nothing, and works while the directory is in use.
-absl::Status CheckMemory(const MemoryChoice& choice);
+// The errors of OpenMemory(), and of a node with this NodeOptions::id_mark,
+// that can be found without the journal. Changes nothing, and works while the
+// directory is in use.
+absl::Status CheckMemory(const MemoryChoice& choice, uint64_t id_mark);
 
 }  // namespace cachalot
 

@@ -26,6 +26,9 @@ constexpr std::array<absl::string_view, 4> kRightNames = {
     "read", "acquire", "force", "administer"};
 // Each request is compared with each of them.
 constexpr size_t kRulesMax = 4096;
+constexpr absl::string_view kBareReturn =
+    "a carriage return (CR) does not end a line: save the file with LF or CRLF "
+    "line ends";
 
 absl::Status Wrong(absl::string_view word, absl::string_view why) {
   return absl::InvalidArgumentError(
@@ -150,8 +153,10 @@ absl::StatusOr<AccessRules> AccessRules::Parse(absl::string_view text,
                                     : absl::InvalidArgumentError(absl::StrCat(
                                           "more than ", kRulesMax, " rules"));
     if (!rule.ok()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("line ", number, ": ", rule.status().message()));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "line ", number, ": ",
+          absl::StrContains(line, '\r') ? kBareReturn
+                                        : rule.status().message()));
     }
     rule->line = number;
     has_administrator |=
@@ -163,6 +168,9 @@ absl::StatusOr<AccessRules> AccessRules::Parse(absl::string_view text,
   }
   if (find != nullptr) all.LookUpNames(find, nullptr);
   if (has_administrator) return all;
+  // A comment may have swallowed the rules.
+  if (absl::StrContains(absl::StrReplaceAll(text, {{"\r\n", ""}}), '\r'))
+    return absl::InvalidArgumentError(kBareReturn);
   return absl::InvalidArgumentError(
       "these rules lock all administrators out: add one such as \"user:root "
       "administer *\"");

@@ -86,6 +86,23 @@ absl::Status CheckFolder(const std::string& folder,
   return absl::OkStatus();
 }
 
+absl::Status CannotMakeFolder(const std::string& folder) {
+  return absl::PermissionDeniedError(absl::StrCat(
+      "cannot create the directory ", folder,
+      " for the local socket: choose another location with --socket PATH"));
+}
+
+absl::StatusOr<std::string> ChooseFolder(const LocalSocketPlaces& places) {
+  if (places.user == 0) return places.run + "/cachalot";
+  const std::string run_of_user =
+      absl::StrCat(places.run, "/user/", places.user);
+  if (IsFolder(run_of_user)) return run_of_user + "/cachalot";
+  if (IsFolder(places.home)) return places.home + "/.cachalot";
+  return absl::NotFoundError(absl::StrCat(
+      "no location for the local socket: there is neither ", run_of_user,
+      " nor a home directory of user ", places.user, "; pass --socket PATH"));
+}
+
 absl::StatusOr<std::string> MakeFolder(const std::string& folder, mode_t mode) {
   // The mode counts from the first moment on, whatever the umask.
   if (mkdir(folder.c_str(), mode & 0700) == 0) {
@@ -93,9 +110,7 @@ absl::StatusOr<std::string> MakeFolder(const std::string& folder, mode_t mode) {
       return SystemError(absl::StrCat("chmod ", folder), errno);
     }
   } else if (errno == EACCES || errno == EPERM || errno == EROFS) {
-    return absl::PermissionDeniedError(absl::StrCat(
-        "cannot create the directory ", folder,
-        " for the local socket: choose another location with --socket PATH"));
+    return CannotMakeFolder(folder);
   } else if (errno != EEXIST) {
     return SystemError(absl::StrCat("mkdir ", folder), errno);
   }
@@ -125,22 +140,22 @@ std::vector<std::string> LocalSocketPlaces::Candidates(uint16_t port) const {
 }
 
 absl::StatusOr<std::string> LocalSocketPlaces::Prepare(uint16_t port) const {
-  absl::StatusOr<std::string> folder;
-  const std::string run_of_user = absl::StrCat(run, "/user/", user);
-  if (user == 0) {
-    // Others must reach the socket inside, if its own mode lets them.
-    folder = MakeFolder(absl::StrCat(run, "/cachalot"), 0755);
-  } else if (IsFolder(run_of_user)) {
-    folder = MakeFolder(absl::StrCat(run_of_user, "/cachalot"), 0700);
-  } else if (IsFolder(home)) {
-    folder = MakeFolder(absl::StrCat(home, "/.cachalot"), 0700);
-  } else {
-    return absl::NotFoundError(absl::StrCat(
-        "no location for the local socket: there is neither ", run_of_user,
-        " nor a home directory of user ", user, "; pass --socket PATH"));
-  }
+  absl::StatusOr<std::string> folder = ChooseFolder(*this);
+  // Others must reach root's socket, if its own mode lets them.
+  if (folder.ok()) folder = MakeFolder(*folder, user == 0 ? 0755 : 0700);
   if (!folder.ok()) return folder.status();
   return absl::StrCat(*folder, "/", port, ".sock");
+}
+
+absl::StatusOr<std::string> LocalSocketPlaces::Check(uint16_t port) const {
+  const absl::StatusOr<std::string> folder = ChooseFolder(*this);
+  if (!folder.ok()) return folder.status();
+  struct stat status;
+  if (lstat(folder->c_str(), &status) == 0) return Prepare(port);
+  const std::string parent = folder->substr(0, folder->rfind('/'));
+  if (eaccess(parent.c_str(), W_OK | X_OK) != 0)
+    return CannotMakeFolder(*folder);
+  return "";
 }
 
 std::optional<uid_t> LocalSocketPlaces::FindAgentUser() const {

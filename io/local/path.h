@@ -41,6 +41,9 @@ struct LocalSocketPlaces {
   // Errors: PermissionDenied, NotFound (no place; names those it looked at),
   // Internal.
   absl::StatusOr<std::string> Prepare(uint16_t port) const;
+  // The result of Prepare(), without creating anything. Empty if Prepare()
+  // would create the folder.
+  absl::StatusOr<std::string> Check(uint16_t port) const;
   // The owner of /run/cachalot, if only root can have made that directory.
   // Clients trust this user unless they name another.
   std::optional<uid_t> FindAgentUser() const;

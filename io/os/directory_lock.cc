@@ -19,6 +19,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "io/os/disk_error.h"
+#include "io/os/escape.h"
+#include "io/os/socket.h"
 
 namespace cachalot {
 namespace {
@@ -118,9 +120,11 @@ absl::Status InUse(absl::string_view path, int fd) {
       ": stop it first, or use another directory; each member needs its own"));
 }
 
-absl::Status LockFile(int fd, absl::string_view path) {
-  const std::string doing =
-      absl::StrCat("cannot lock the state directory ", path);
+std::string CannotLock(absl::string_view path) {
+  return absl::StrCat("cannot lock the state directory ", path);
+}
+
+absl::Status CheckLockFile(int fd, const std::string& doing) {
   if (fd < 0) return DiskError(doing, errno);
   struct stat status;
   if (fstat(fd, &status) != 0) return DiskError(doing, errno);
@@ -128,6 +132,13 @@ absl::Status LockFile(int fd, absl::string_view path) {
     return absl::PermissionDeniedError(absl::StrCat(
         doing, ": \"", kFile, "\" in it is not a regular file; remove it"));
   }
+  return absl::OkStatus();
+}
+
+absl::Status LockFile(int fd, absl::string_view path) {
+  const std::string doing = CannotLock(path);
+  if (absl::Status usable = CheckLockFile(fd, doing); !usable.ok())
+    return usable;
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     if (errno == EWOULDBLOCK) return InUse(path, fd);
     return DiskError(doing, errno);
@@ -154,6 +165,15 @@ absl::StatusOr<std::unique_ptr<DirectoryLock>> DirectoryLock::Take(
   if (is_taken) return InUse(path, lock->directory_);
   WriteHolder(lock->file_);
   return lock;
+}
+
+absl::Status DirectoryLock::Check(const std::string& path) {
+  const std::string doing = CannotLock(Escape(path));
+  const std::string name = absl::StrCat(path, "/", kFile);
+  const FileDescriptor file(
+      open(name.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if (!file.is_open() && errno == ENOENT) return absl::OkStatus();
+  return CheckLockFile(file.get(), doing);
 }
 
 DirectoryLock::~DirectoryLock() {

@@ -2,7 +2,9 @@
 #define IO_OS_DIRECTORY_LOCK_H_
 
 #include <memory>
+#include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
@@ -24,6 +26,8 @@ class DirectoryLock {
   // those of DiskError().
   static absl::StatusOr<std::unique_ptr<DirectoryLock>> Take(
       int directory, absl::string_view path);
+  // The errors of Take() other than AlreadyExists. Changes nothing.
+  static absl::Status Check(const std::string& path);
   ~DirectoryLock();
   DirectoryLock(const DirectoryLock&) = delete;
   DirectoryLock& operator=(const DirectoryLock&) = delete;

@@ -131,7 +131,7 @@ absl::StatusOr<std::shared_ptr<const Certificates>> Certificates::Load(
         "--cert, --key and --ca must be used together: create the files with "
         "`cachalot cert`");
   }
-  if (absl::Status usable = CheckOpenSsl(); !usable.ok()) return usable;
+  if (absl::Status usable = CheckTlsPolicy(); !usable.ok()) return usable;
   std::shared_ptr<Certificates> loaded(new Certificates());
   absl::Status status = loaded->LoadTrust(files);
   if (status.ok()) status = loaded->LoadOwn(files, role);
@@ -190,9 +190,12 @@ absl::Status Certificates::LoadOwn(const CertificateFiles& files,
       role == CertificateRole::kClient && LacksAuthority(own_.error);
   if (own_.error != 0 && !is_for_the_agent) return refuse(own_.problem);
   SSL_CTX* const trial = SSL_CTX_new(TLS_method());
-  const bool is_usable = ShowIn(trial);
+  absl::Status usable =
+      ShowIn(trial) ? absl::OkStatus() : refuse("is too weak for TLS");
+  if (usable.ok() && role == CertificateRole::kMember)
+    usable = CheckHandshake(trial);
   SSL_CTX_free(trial);
-  return is_usable ? absl::OkStatus() : refuse("is too weak for TLS");
+  return usable;
 }
 
 // Not by OpenSSL's own check, which wants a fresh list of each authority: a

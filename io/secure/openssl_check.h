@@ -1,6 +1,8 @@
 #ifndef IO_SECURE_OPENSSL_CHECK_H_
 #define IO_SECURE_OPENSSL_CHECK_H_
 
+#include <openssl/types.h>
+
 #include "absl/status/status.h"
 
 namespace cachalot {
@@ -10,6 +12,13 @@ namespace cachalot {
 // is not installed. Elsewhere their absence fails a CHECK, so call this first.
 // Errors: InvalidArgument, which names the configuration file.
 absl::Status CheckOpenSsl();
+
+// CheckOpenSsl(), and whether the configuration allows TLS 1.3.
+absl::Status CheckTlsPolicy();
+
+// Whether the configuration lets `context`, which has a certificate, complete a
+// handshake of TLS 1.3 with itself. Errors: as CheckOpenSsl().
+absl::Status CheckHandshake(SSL_CTX* context);
 
 }  // namespace cachalot
 

@@ -7,6 +7,7 @@ import pathlib
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 sys.path.insert(0, os.getcwd())
 
@@ -51,12 +52,19 @@ class CheckConfigTest(unittest.TestCase):
     def test_it_refuses_what_a_start_refuses(self):
         with Agent(PROGRAM, self.folder, "n2", "--data-dir", "used", "--bootstrap") as agent:
             agent.await_grants()
-        for name in "open", "damaged":
+        for name in "open", "damaged", "half", "values", "locked", "locked/lock", "only-log":
             os.mkdir(name, 0o700)
         os.chmod("open", 0o777)
         os.symlink("used", "link")
         pathlib.Path("damaged/memory").write_text("text")
         pathlib.Path("wrong").write_text("user:root everything *\n")
+        for name in "half/values.new", "values/values", "only-log/journal.1":
+            pathlib.Path(name).write_text("text")
+        pathlib.Path("quoted").write_text('config-version = "1"\n')
+        pathlib.Path("returns").write_text("user:0 administer *\ruser:0 read *\r")
+        pathlib.Path("comment").write_text("# rules\ruser:0 administer *\r")
+        pathlib.Path("wide").write_text("user:0 administer *\n", encoding="utf-16")
+        bind = self.flags["--bind"]
         no_certificates = dict.fromkeys(["--cert", "--key", "--ca", "--crl"])
         for cause, changes, *more in (
             ("no seeds", {"--join": None}),
@@ -79,6 +87,20 @@ class CheckConfigTest(unittest.TestCase):
             ("this member's log", {"--data-dir": None, "--state-dir": "used"}),
             ("first start", {"--data-dir": "used"}, "--bootstrap"),
             ("access", {"--record": "access"}),
+            ("another name", {"--data-dir": "used"}),
+            ("interrupted", {"--data-dir": "half"}),
+            ("values/values", {"--data-dir": "values"}),
+            ("cannot lock", {"--data-dir": "locked"}),
+            ("cannot lock", {"--record": "locked"}),
+            ("of its own", {"--data-dir": "twice", "--record": "./twice/"}),
+            ("this member's log", {"--data-dir": None, "--state-dir": "only-log"}),
+            ("both use port", {"--clients": bind}),
+            ("both use port", {"--http": "0.0.0.0:" + bind.split(":")[1]}),
+            ("port above 0", {"--clients": "127.0.0.1:0"}),
+            ("without quotes", {"--config": "quoted"}),
+            ("carriage return", {"--access-file": "returns"}),
+            ("carriage return", {"--access-file": "comment"}),
+            ("UTF-16", {"--access-file": "wide"}),
             ("1 MiB", {"--record-size": "1KiB"}),
             ("does not exist", {"--socket": "missing/n1.sock"}),
             ("others may write", {"--socket": "open/n1.sock"}),
@@ -90,6 +112,29 @@ class CheckConfigTest(unittest.TestCase):
                 self.assertEqual(result.returncode, 2, result.stderr)
                 self.assertIn(cause, result.stderr)
                 self.assertNotEqual(self.agent(changes, *more).returncode, 0)
+
+    def test_another_name_passes_where_the_member_does_not_resume(self):
+        with Agent(PROGRAM, self.folder, "n2", "--data-dir", "used", "--bootstrap") as agent:
+            agent.await_grants()
+        self.assertEqual(self.check({"--data-dir": "used"}, "--force-bootstrap").stderr, "")
+        for journal in self.folder.glob("used/journal.*"):
+            journal.unlink()
+        self.assertEqual(self.check({"--data-dir": "used"}).stderr, "")
+
+    def test_a_policy_of_openssl_that_prevents_connections_is_named(self):
+        output_of(PROGRAM, "key", "generate", "--key-file", "key")
+        with_key = dict.fromkeys(["--cert", "--key", "--ca", "--crl"]) | {"--key-file": "key"}
+        self.enterContext(unittest.mock.patch.dict(os.environ, OPENSSL_CONF="policy.cnf"))
+        head = "openssl_conf = a\n[a]\nssl_conf = b\n[b]\nsystem_default = c\n[c]\n"
+        for policy, changes in (
+            ("MaxProtocol = TLSv1.2", {}),
+            ("Protocol = -TLSv1.3", with_key),
+            ("SignatureAlgorithms = rsa_pss_rsae_sha256", {}),
+        ):
+            with self.subTest(policy):
+                pathlib.Path("policy.cnf").write_text(f"{head}{policy}\n")
+                self.assertRegex(self.check(changes).stderr, "no TLS 1.3.*policy.cnf")
+                self.assertRegex(self.agent(changes).stderr, "no TLS 1.3.*policy.cnf")
 
     def test_it_reports_independent_faults_together(self):
         said = self.check({"--ca": "missing.pem", "--data-dir": "access/data"}).stderr

@@ -181,5 +181,15 @@ TEST(PeerTest, IsTheProcessAtTheOtherEnd) {
   EXPECT_EQ(peer.group, getegid());
 }
 
+TEST(DefaultSocketTest, ACheckFailsLikeAStartAndCreatesNothing) {
+  std::string run = testing::TempDir() + "/run.XXXXXX";
+  const LocalSocketPlaces root = {.run = mkdtemp(run.data())};
+  EXPECT_EQ(root.Check(1).value(), "");
+  const LocalSocketPlaces homeless = {.user = 1, .run = run};
+  EXPECT_TRUE(absl::IsNotFound(homeless.Check(1).status()));
+  ASSERT_EQ(symlink(".", (run + "/cachalot").c_str()), 0);
+  EXPECT_TRUE(absl::IsPermissionDenied(root.Check(1).status()));
+}
+
 }  // namespace
 }  // namespace cachalot

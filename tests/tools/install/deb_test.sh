@@ -33,6 +33,11 @@ installation() {
   dpkg --install /tmp/new.deb
   [[ "$(cachalot status 2>&1)" == *"systemctl status cachalot"* ]]
   [[ "$(check)" == *"valid for the user cachalot" ]]
+  cp /etc/cachalot/cachalot.toml /tmp/copy.toml
+  sed '$a zone = "west"' /tmp/copy.toml >/tmp/draft.toml
+  for file in cachalot.toml /tmp/{copy,draft}.toml; do
+    [[ "$(cd /etc/cachalot && cachalot agent --config "${file}" --check-config)" == "$(check)" ]]
+  done
   cachalot key generate --key-file /etc/cachalot/key
   [[ "$(check --key-file /etc/cachalot/key)" == */etc/cachalot/key*ermission* ]]
   rm /etc/cachalot/key

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,18 +16,15 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "io/api/coordinator_parts.h"
 #include "io/api/preparation.h"
 #include "io/discovery/endpoints.h"
-#include "io/disk/kept_memory.h"
 #include "io/disk/state_dir.h"
 #include "io/local/installation.h"
-#include "io/local/listener.h"
 #include "io/local/path.h"
 #include "io/os/file_bytes.h"
 #include "io/os/socket.h"
-#include "io/record/step_recorder.h"
 #include "io/secure/certificates.h"
-#include "io/secure/openssl_check.h"
 #include "tools/base/output.h"
 #include "tools/cli/client/ask.h"
 #include "tools/cli/commands/security_commands.h"
@@ -34,12 +32,20 @@
 namespace cachalot::tools {
 namespace {
 
+absl::StatusOr<std::string> ReadConfigText(const std::string& path) {
+  return ReadSmallFile(path, "the configuration file");
+}
+
+// The content decides, so that a copy or a draft gets the same answer.
 bool IsConfigOfService(const AgentOptions& options) {
-  const std::string place = absl::StrCat(kServiceConfig, ":");
-  return IsServiceInstalled() &&
-         absl::c_any_of(options.origins, [&place](const auto& origin) {
-           return absl::StartsWith(origin.second, place);
-         });
+  const auto config = options.given.find("config");
+  if (config == options.given.end() || !IsServiceInstalled()) return false;
+  if (IsSocketOfService(options.socket) ||
+      absl::StartsWith(options.data_dir + "/", kServiceStateDirectory))
+    return true;
+  const absl::StatusOr<std::string> text =
+      ReadConfigText(config->second.front());
+  return text.ok() && text == ReadConfigText(kServiceConfig);
 }
 
 absl::Status BecomeServiceUser() {
@@ -54,7 +60,9 @@ absl::Status BecomeServiceUser() {
       setuid(number) != 0) {
     return SystemError(absl::StrCat("cannot become ", kServiceUser), errno);
   }
-  return ReadSmallFile(kServiceConfig, "the configuration file").status();
+  if (access(kServiceConfig, F_OK) != 0 && errno == ENOENT)
+    return absl::OkStatus();
+  return ReadConfigText(kServiceConfig).status();
 }
 
 // Before the first start of the service, there is nothing to check in these.
@@ -73,25 +81,52 @@ void OmitDirectoriesThatSystemdCreates(AgentOptions& options) {
 }
 
 // The port is not tried, since the agent may be running.
-absl::Status CheckIsLocal(const char* flag, const std::string& address) {
-  if (address.empty()) return absl::OkStatus();
-  absl::StatusOr<BindAddress> bind = ResolveBind(address);
-  if (bind.ok()) bind->address.port = 0;
-  const absl::Status status =
-      bind.ok() ? BindListener(bind->address).status() : bind.status();
-  if (status.ok()) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat(flag, " ", address, ": ", status.message()));
+absl::StatusOr<Address> ResolveLocal(const std::string& text) {
+  const absl::StatusOr<BindAddress> bind = ResolveBind(text);
+  if (!bind.ok()) return bind.status();
+  Address any_port = bind->address;
+  any_port.port = 0;
+  const absl::Status bound = BindListener(any_port).status();
+  if (!bound.ok()) return bound;
+  return bind->address;
 }
 
-absl::Status CheckMember(const AgentOptions& options) {
-  CoordinatorOptions member = ToCoordinatorOptions(options);
-  const absl::StatusOr<Preparation> prepared = Prepare(member);
-  if (!prepared.ok()) return prepared.status();
-  for (const std::string& warning : prepared->endpoints.warnings) {
+// Whether a listener at `a` keeps one at `b` from binding.
+bool CoversAddress(const Address& a, const Address& b) {
+  return a.port != 0 && a.port == b.port &&
+         (a == b || (a.IsWildcard() && (b.IsV4() || !a.IsV4())));
+}
+
+std::vector<absl::Status> CheckListeners(const AgentOptions& options) {
+  std::vector<absl::Status> results;
+  std::vector<std::pair<const char*, Address>> taken;
+  for (const auto& [flag, text] : {std::pair("--bind", options.bind),
+                                   std::pair("--clients", options.clients),
+                                   std::pair("--http", options.monitor.http)}) {
+    if (text.empty()) continue;
+    const absl::StatusOr<Address> address = ResolveLocal(text);
+    if (!address.ok()) {
+      results.push_back(absl::InvalidArgumentError(
+          absl::StrCat(flag, " ", text, ": ", address.status().message())));
+      continue;
+    }
+    for (const auto& [other_flag, other] : taken) {
+      if (!CoversAddress(other, *address) && !CoversAddress(*address, other))
+        continue;
+      results.push_back(absl::InvalidArgumentError(
+          absl::StrCat(other_flag, " and ", flag, " both use port ", other.port,
+                       ": give each its own")));
+    }
+    taken.emplace_back(flag, *address);
+  }
+  return results;
+}
+
+void WarnAboutMember(const AgentOptions& options, const Preparation& prepared) {
+  for (const std::string& warning : prepared.endpoints.warnings) {
     Complain(absl::StrCat("warning: ", warning));
   }
-  const Credentials& credentials = prepared->credentials;
+  const Credentials& credentials = prepared.credentials;
   if (credentials.rules != nullptr) {
     WarnAboutRules(options.access_file, *credentials.rules);
   }
@@ -103,58 +138,46 @@ absl::Status CheckMember(const AgentOptions& options) {
                             absl::FormatTime(own.end, absl::UTCTimeZone())));
     }
   }
-  absl::Status status = CheckOpenSsl();
-  status.Update(CheckIsLocal("--bind", options.bind));
-  return status;
 }
 
-absl::Status CheckStorage(const AgentOptions& options) {
-  std::string state_dir = options.state_dir.value_or("");
+// Chooses the socket and the state directory as a start does.
+absl::Status ChooseDefaultPlaces(AgentOptions& options) {
   // The agent does without a default directory that it cannot create.
   if (const std::string place = DefaultStateDirectory(options);
-      !options.state_dir.has_value() && StateDir::CheckWritable(place).ok()) {
-    state_dir = place;
+      !options.state_dir.has_value() && (access(place.c_str(), F_OK) == 0 ||
+                                         StateDir::CheckWritable(place).ok())) {
+    options.state_dir = place;
   }
-  return CheckMemory({.state_dir = state_dir,
-                      .data_dir = options.data_dir,
-                      .cluster = options.cluster,
-                      .bootstrap = options.bootstrap,
-                      .force_bootstrap = options.force_bootstrap});
+  if (!options.socket.empty()) return absl::OkStatus();
+  const absl::StatusOr<std::string> socket =
+      LocalSocketPlaces::OfThisUser().Check(PortOf(options.bind).value_or(0));
+  options.socket = socket.value_or("");
+  return socket.status();
 }
 
-absl::Status CheckRecord(const AgentOptions& options) {
-  if (options.record.empty()) return absl::OkStatus();
-  absl::Status status = StepRecorder::CheckSize(options.record_bytes);
-  status.Update(StateDir::CheckWritable(options.record));
+absl::Status PrepareAsService(AgentOptions& options) {
+  absl::Status status = geteuid() == 0 ? BecomeServiceUser() : absl::OkStatus();
+  // The unit's working directory, from which relative paths start.
+  if (chdir("/") != 0) status.Update(SystemError("chdir /", errno));
+  const absl::Status chosen = ChooseDefaultPlaces(options);
+  // The user's home is one of the directories that systemd creates.
+  if (access(kServiceStateDirectory, F_OK) == 0) status.Update(chosen);
+  OmitDirectoriesThatSystemdCreates(options);
   return status;
-}
-
-absl::Status CheckSocket(const AgentOptions& options) {
-  std::optional<gid_t> group;
-  if (!options.socket_group.empty()) {
-    const absl::StatusOr<gid_t> found = FindGroup(options.socket_group);
-    if (!found.ok()) return found.status();
-    group = *found;
-  }
-  return options.socket.empty() ? absl::OkStatus()
-                                : CheckCanListenAt(options.socket, group);
 }
 
 std::vector<absl::Status> CheckAll(AgentOptions options) {
   absl::Status status = CheckComplete(options);
   status.Update(CheckAddresses(options));
-  if (status.ok() && IsConfigOfService(options)) {
-    if (geteuid() == 0) status = BecomeServiceUser();
-    OmitDirectoriesThatSystemdCreates(options);
-  }
   if (!status.ok()) return {status};
-  std::vector<absl::Status> results = {
-      CheckMember(options),
-      CheckStorage(options),
-      CheckRecord(options),
-      CheckSocket(options),
-      CheckIsLocal("--clients", options.clients),
-      CheckIsLocal("--http", options.monitor.http)};
+  status = IsConfigOfService(options) ? PrepareAsService(options)
+                                      : ChooseDefaultPlaces(options);
+  if (!status.ok()) return {status};
+  CoordinatorOptions member = ToCoordinatorOptions(options);
+  const absl::StatusOr<Preparation> prepared = Prepare(member);
+  if (prepared.ok()) WarnAboutMember(options, *prepared);
+  std::vector<absl::Status> results = CheckParts(member, prepared);
+  absl::c_move(CheckListeners(options), std::back_inserter(results));
   for (absl::Status& result : results) result = InAgentTerms(result, options);
   return results;
 }

@@ -254,8 +254,13 @@ void ConfigFile::ApplyFile(CLI::App& command, const std::string& path) {
     }
     fail(error.source(), what);
   }
-  has_file_ = true;
+  path_ = path;
   if (const toml::node* const version = table.get(kVersionName)) {
+    if (!version->value<int64_t>().has_value()) {
+      fail(version->source(),
+           "config-version must be a whole number without quotes: write "
+           "config-version = 1");
+    }
     if (version->value<int64_t>() != 1) {
       fail(version->source(),
            "only config-version 1 is supported; the file may be for a newer "
@@ -302,7 +307,7 @@ std::string ConfigFile::OriginOf(const CLI::Option& option) const {
 std::map<std::string, std::vector<std::string>> ConfigFile::Given(
     const CLI::App& command) const {
   std::map<std::string, std::vector<std::string>> given;
-  if (has_file_) given["config"] = {};
+  if (!path_.empty()) given["config"] = {path_};
   for (const CLI::Option* option : command.get_options()) {
     const std::string name = NameOf(*option);
     if (option->count() > 0 && MayBeInFiles(name)) {

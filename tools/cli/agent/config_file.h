@@ -48,7 +48,7 @@ class ConfigFile {
   std::map<const CLI::Option*, std::string> origins_;  // "FILE:LINE", "$NAME"
   bool is_to_be_printed_ = false;
   bool is_to_be_checked_ = false;
-  bool has_file_ = false;
+  std::string path_;  // empty if no file was read
 };
 
 }  // namespace cachalot::tools
