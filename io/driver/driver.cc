@@ -66,7 +66,9 @@ absl::StatusOr<std::unique_ptr<Driver>> Driver::Create(DriverOptions options) {
                    std::move(options.saved), std::move(options.restore));
   if (!node.ok()) return node.status();
   driver->node_ = *std::move(node);
+  driver->voter_names_ = VoterNames(*driver->node_);
   if (driver->log_observer_ != nullptr) {
+    driver->log_observer_->set_voter_names(driver->voter_names_);
     driver->log_observer_->set_node(&*driver->node_);
   }
   driver->peer_watch_->set_node(&*driver->node_);

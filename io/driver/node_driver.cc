@@ -33,8 +33,8 @@ std::string DescribeMissingFounders(const Node& node) {
 }
 
 // Why this member may give its cluster up.
-std::string DescribeLoss(const Node& node) {
-  const Outage outage = node.FindOutage();
+std::string DescribeLoss(const Node& node, const VoterNames& names) {
+  const Outage outage = names.Complete(node.FindOutage());
   if (outage.kind == Outage::Kind::kMajorityLost) {
     return absl::StrCat(
         "The quorum is lost. Missing voters (", outage.missing.size(), " of ",
@@ -127,8 +127,8 @@ AgentStatus NodeDriver::Status() {
                                        : 0},
       .seeds = node.options().seeds,
       .session_ttl_max = node.FindSessionTtlMax(),
-      .survival = node.FindSurvival(),
-      .outage = node.FindOutage(),
+      .survival = voter_names_.Complete(node.FindSurvival()),
+      .outage = voter_names_.Complete(node.FindOutage()),
       .locks = node.table().lock_count() - node.table().CountAnchors(),
       .elections_won = node.consensus().counters().elections_won,
       .snapshots_sent = node.consensus().counters().snapshots_sent,
@@ -234,7 +234,7 @@ void NodeDriver::AddOutage(Answer& answer) const {
   };
   const absl::Status disk = DiskProblem();
   if (!disk.ok()) add(disk.message());
-  const Outage outage = node().FindOutage();
+  const Outage outage = voter_names_.Complete(node().FindOutage());
   if (outage.kind == Outage::Kind::kMajorityLost) add(DescribeOutage(outage));
   // There has to be room first: to try again at once is of no use.
   if (answer.outcome == Outcome::kUnavailable &&
@@ -270,8 +270,9 @@ Answer NodeDriver::Recover(bool is_confirmed) {
       node.options().birth_delay + node.MemoryForBackup().session_ttl_max;
   Answer answer = {.outcome = Outcome::kOk, .remaining = wait};
   answer.text = absl::StrCat(
-      is_confirmed ? "" : DescribeLoss(node), is_confirmed ? "" : "\n",
-      "This member ", is_confirmed ? "abandons" : "would abandon",
+      is_confirmed ? "" : DescribeLoss(node, voter_names_),
+      is_confirmed ? "" : "\n", "This member ",
+      is_confirmed ? "abandons" : "would abandon",
       " the old cluster with all its locks, and ",
       is_confirmed ? "bootstraps" : "would bootstrap",
       " a new one, which grants locks after ",

@@ -12,6 +12,7 @@
 #include "io/net/transport.h"
 #include "io/telemetry/measures.h"
 #include "io/telemetry/save_times.h"
+#include "io/telemetry/voter_names.h"
 
 namespace cachalot {
 
@@ -45,6 +46,8 @@ class NodeDriver : public EngineDriver {
   virtual Measures measures() const { return {}; }
   // When an earlier process last wrote the log that the node started with.
   virtual std::optional<absl::Time> saved_at() const { return std::nullopt; }
+
+  VoterNames voter_names_;  // of that log
 };
 
 }  // namespace cachalot

@@ -227,7 +227,7 @@ void LogObserver::LookForCluster(FastInstant now) {
 
 void LogObserver::LookAtSurvival() {
   if (!Logs(log_, LogEvent::kDurabilityReduced)) return;
-  Survival survival = node_->FindSurvival();
+  Survival survival = voter_names_.Complete(node_->FindSurvival());
   const bool is_steady = survival_seen_ == survival;
   survival_seen_ = survival;
   if (!is_steady || survival.voters.empty()) return;
@@ -398,7 +398,7 @@ void LogObserver::Tell(const IsolationEnded& what) const {
 }
 
 void LogObserver::Tell(const MajorityLost& what) const {
-  const Outage& outage = what.outage;
+  const Outage outage = voter_names_.Complete(what.outage);
   std::vector<NodeId> ids;
   std::vector<std::string> names;
   std::vector<std::string> addresses;

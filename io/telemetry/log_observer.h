@@ -14,6 +14,7 @@
 #include "io/telemetry/flap_filter.h"
 #include "io/telemetry/log.h"
 #include "io/telemetry/upgrade_log.h"
+#include "io/telemetry/voter_names.h"
 
 namespace cachalot {
 
@@ -26,6 +27,7 @@ class LogObserver : public Observer {
 
   // Where to look up names; not owned. Until then ids are written.
   void set_node(const Node* node) { node_ = node; }
+  void set_voter_names(const VoterNames& names) { voter_names_ = names; }
 
   bool WantsNotes() const override;
   void Note(absl::string_view decision) override;
@@ -88,6 +90,7 @@ class LogObserver : public Observer {
   Logger* const log_;
   Observer* const next_;
   const Node* node_ = nullptr;
+  VoterNames voter_names_;
 
   UpgradeLog upgrade_{log_};
   FlapFilter flaps_;

@@ -13,12 +13,19 @@ namespace {
 
 constexpr absl::string_view kQuorumLost = "quorum lost";
 
+// An operator knows a machine by its name or address, and not by its id.
+std::string NameOfVoter(const auto& voter, bool may_use_address = true) {
+  if (!voter.name.empty()) return Escape(voter.name);
+  return may_use_address && !voter.address.IsNone() ? voter.address.ToString()
+                                                    : voter.id.ToShortString();
+}
+
 std::string NamesOf(const Survival& survival, bool alive) {
   std::string names;
   for (const Survival::Voter& voter : survival.voters) {
     if (voter.is_alive != alive) continue;
     if (!names.empty()) names += ", ";
-    names += voter.name.empty() ? voter.id.ToShortString() : Escape(voter.name);
+    names += NameOfVoter(voter);
   }
   return names;
 }
@@ -42,7 +49,7 @@ std::string ListMissing(const Outage& outage, bool with_details) {
       absl::StrAppend(&text, outage.missing.size() - kMissingNamedMax, " more");
       break;
     }
-    text += voter.name.empty() ? voter.id.ToShortString() : Escape(voter.name);
+    text += NameOfVoter(voter, !with_details);
     if (!with_details) continue;
     absl::StrAppend(&text, " (", voter.address.ToString(), ", silent for ",
                     Roughly(voter.silent), ")");

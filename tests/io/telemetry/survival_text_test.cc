@@ -63,9 +63,10 @@ TEST(OutageTextTest, SaysWhatIsMissingAndWhatToDo) {
                              {.id = {.high = 2, .low = 2},
                               .address = Address::V4(10, 0, 0, 3, 7946),
                               .silent = absl::Seconds(61)}}};
-  EXPECT_EQ(DescribeOutage(lost),
-            "quorum lost for 4.5s: no answer from b\\x0a, 00000000. Restart "
-            "them, or see `cachalot recover`");
+  EXPECT_EQ(
+      DescribeOutage(lost),
+      "quorum lost for 4.5s: no answer from b\\x0a, 10.0.0.3:7946. Restart "
+      "them, or see `cachalot recover`");
   EXPECT_EQ(DescribeMissingVoters(lost),
             "b\\x0a (10.0.0.2:7946, silent for 5s), 00000000 (10.0.0.3:7946, "
             "silent for 1m1s)");
