@@ -34,7 +34,8 @@ std::string EncodeBackup(absl::string_view cluster_name, const Backup& backup) {
 }
 
 absl::StatusOr<Backup> DecodeBackup(absl::string_view cluster_name,
-                                    absl::string_view bytes) {
+                                    absl::string_view bytes,
+                                    std::string* other_name) {
   Backup backup;
   absl::string_view memory_bytes = bytes;
   if (absl::StartsWith(bytes, kBackupMagic)) {
@@ -61,7 +62,8 @@ absl::StatusOr<Backup> DecodeBackup(absl::string_view cluster_name,
       backup.values.emplace_back(key, value);
     }
   }
-  absl::StatusOr<Memory> memory = DecodeMemory(cluster_name, memory_bytes);
+  absl::StatusOr<Memory> memory =
+      DecodeMemory(cluster_name, memory_bytes, other_name);
   if (!memory.ok()) return memory.status();
   backup.memory = *std::move(memory);
   return backup;

@@ -22,7 +22,8 @@ std::string EncodeBackup(absl::string_view cluster_name, const Backup& backup);
 
 // Errors: as DecodeMemory().
 absl::StatusOr<Backup> DecodeBackup(absl::string_view cluster_name,
-                                    absl::string_view bytes);
+                                    absl::string_view bytes,
+                                    std::string* other_name = nullptr);
 
 // Whether `next` makes `former` needless: it is of the same cluster, and from
 // the same or a later position in its log. A backup has that position in

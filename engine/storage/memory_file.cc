@@ -244,7 +244,8 @@ std::string EncodeMemory(absl::string_view cluster_name, const Memory& memory) {
 }
 
 absl::StatusOr<Memory> DecodeMemory(absl::string_view cluster_name,
-                                    absl::string_view bytes) {
+                                    absl::string_view bytes,
+                                    std::string* other_name) {
   const absl::Status frame = CheckFrame(bytes);
   if (!frame.ok()) return frame;
   ByteReader reader(
@@ -281,6 +282,7 @@ absl::StatusOr<Memory> DecodeMemory(absl::string_view cluster_name,
   }
   memory.tokens_seen = FencingToken(token);
   if (name != cluster_name) {
+    if (other_name != nullptr) *other_name = std::string(name);
     return absl::FailedPreconditionError(
         absl::StrCat("belongs to the cluster \"", absl::CHexEscape(name),
                      "\", but this process is configured for the cluster \"",

@@ -41,9 +41,11 @@ std::string EncodeMemory(absl::string_view cluster_name, const Memory& memory);
 //   DataLoss            it is one, but damaged
 //   Unimplemented       it is whole, but of a format that this version does not
 //                       know: a later version wrote it
-//   FailedPrecondition  it is of a cluster of another name
+//   FailedPrecondition  it is of a cluster of another name, which is written
+//                       to `other_name` unless that is null
 absl::StatusOr<Memory> DecodeMemory(absl::string_view cluster_name,
-                                    absl::string_view bytes);
+                                    absl::string_view bytes,
+                                    std::string* other_name = nullptr);
 
 }  // namespace cachalot
 

@@ -16,7 +16,9 @@
 #include "engine/lifecycle/stored_log.h"
 #include "engine/storage/journal.h"
 #include "engine/types/features.h"
+#include "engine/types/options.h"
 #include "io/disk/journal_dir.h"
+#include "io/disk/snapshot_file.h"
 #include "io/disk/state_dir.h"
 #include "io/disk/value_files.h"
 #include "io/os/disk_error.h"
@@ -102,6 +104,20 @@ absl::StatusOr<SavedState> ReadWholeDirectory(const std::string& path,
 }
 
 }  // namespace
+
+std::string FindClusterName(const std::string& path) {
+  const std::filesystem::path given = path;
+  for (const auto& file :
+       {given, given / "memory", given.parent_path() / "memory"}) {
+    std::error_code error;
+    // A pipe can be read only once.
+    if (!std::filesystem::is_regular_file(file, error)) continue;
+    std::string name;
+    if (ReadSnapshotFile(file, kDefaultCluster, &name).ok()) break;
+    if (!name.empty()) return name;
+  }
+  return kDefaultCluster;
+}
 
 absl::Status CheckDirectory(const std::string& path,
                             absl::string_view cluster_name) {

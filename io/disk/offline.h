@@ -12,6 +12,10 @@
 
 namespace cachalot {
 
+// The cluster name in a backup, in a directory's metadata, or in the metadata
+// beside a journal file. The default name if there is none.
+std::string FindClusterName(const std::string& path);
+
 // Reads all that a start reads, with the same code. OK if a member that runs as
 // the directory's owner resumes from it; otherwise that member's error.
 // NotFound if the directory has no state at all.

@@ -25,7 +25,8 @@
 namespace cachalot {
 
 absl::StatusOr<Backup> ReadSnapshotFile(const std::string& path,
-                                        absl::string_view cluster_name) {
+                                        absl::string_view cluster_name,
+                                        std::string* other_name) {
   const std::string name = Escape(path);
   const FileDescriptor file(
       open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
@@ -40,7 +41,8 @@ absl::StatusOr<Backup> ReadSnapshotFile(const std::string& path,
   const absl::StatusOr<std::string> bytes = ReadBytes(
       file.get(), kBackupBytesMax + 1, absl::StrCat("cannot read ", name));
   if (!bytes.ok()) return bytes.status();
-  absl::StatusOr<Backup> backup = DecodeBackup(cluster_name, *bytes);
+  absl::StatusOr<Backup> backup =
+      DecodeBackup(cluster_name, *bytes, other_name);
   if (backup.ok()) return backup;
   return absl::Status(backup.status().code(),
                       absl::StrCat(name, " ", backup.status().message()));

@@ -29,7 +29,8 @@ absl::Status SaveSnapshotFile(
 
 // Errors: those of DiskError() and DecodeBackup(), with the file's name.
 absl::StatusOr<Backup> ReadSnapshotFile(const std::string& path,
-                                        absl::string_view cluster_name);
+                                        absl::string_view cluster_name,
+                                        std::string* other_name = nullptr);
 
 // Whether `directory` is missing, or has only files that a restore writes.
 bool MayRestoreInto(const std::string& directory);

@@ -80,6 +80,16 @@ class BackupsTest(RunbookTest):
         self.save(agent)
         self.assertIn("not empty", run(*restore).stderr)
 
+    def test_the_commands_find_the_name_of_the_cluster(self):
+        self.start_with_value("n1", "v", "--cluster", "orders").end()
+        output_of(PROGRAM, "journal", "verify", self.folder / "n1")
+        for source in self.folder / "n1", max(self.folder.glob("n1/journal.?")):
+            output_of(PROGRAM, "snapshot", "save", self.backup, "--from", source)
+        self.assertEqual(values_in(self.backup), {"k": "v"})
+        restore = PROGRAM, "snapshot", "restore", self.backup, self.folder / "new"
+        self.assertNotEqual(run(*restore, "--cluster", "cachalot").returncode, 0)
+        output_of(*restore)
+
     def assert_restore_is_reported(self, running):
         self.store(running, "k", "bad")
         output_of(PROGRAM, "snapshot", "restore", self.backup, self.folder / "late")

@@ -60,6 +60,7 @@ case "${0##*/} $*" in
   "docker logs cachalot") cat /var/container.log ;;
   "docker cp cachalot:/certs/. "*) cp -r /var/certs/. "$3" ;;
   "docker load -i "*.oci.tar | "docker tag "* | "docker push "*) ;;
+  "kubectl create configmap "*) ;;
   "kubectl apply "* | "docker compose up "* | "docker compose cp "*) ;;
   *)
     echo "there is no stand-in for: ${0##*/} $*" >&2

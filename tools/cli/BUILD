@@ -6,6 +6,7 @@ room(
     deps = [
         "//engine/jobs",
         "//engine/types",
+        "//io/disk",
         "//io/os",
         "//tools/base",
         "//tools/base:flags",

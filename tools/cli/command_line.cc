@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "io/disk/offline.h"
 #include "tools/base/flags.h"
 #include "tools/base/output.h"
 #include "tools/cli/agent/agent_flags.h"
@@ -44,10 +45,14 @@ void AddJournal(CLI::App& app, CommandLine& line) {
              "the --data-dir of the agent")
       ->required();
   AddOption(command, "--cluster", "NAME", journal.cluster,
-            "the cluster's name [cachalot]");
+            "the cluster's name, if the directory has no metadata");
   command.add_flag("--json", journal.json,
                    "print one line of JSON for each file and record");
-  command.callback([&line] { line.exit_code = ShowJournal(line.journal); });
+  command.callback([&line, &command] {
+    if (command.count("--cluster") == 0)
+      line.journal.cluster = FindClusterName(line.journal.directory);
+    line.exit_code = ShowJournal(line.journal);
+  });
 }
 
 void AddJobs(CLI::App& app, CommandLine& line) {
@@ -108,7 +113,7 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
              "for restore: the --state-dir or --data-dir, which must be "
              "missing or empty; if it exists, its owner gets the files");
   AddOption(command, "--cluster", "NAME", snapshot.cluster,
-            "the name of the cluster, unless an agent is asked [cachalot]");
+            "refuse a file of a cluster with another name");
   CLI::Option* const from = AddOption(
       command, "--from", "PATH", snapshot.from,
       "for save: read this data directory or journal file, and ask no agent");
@@ -122,7 +127,7 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
   command.add_flag("--json", line.client.json,
                    "for show: print one line of JSON");
   AddAgentOptions(command, line.client);
-  command.callback([&line] {
+  command.callback([&line, &command] {
     const bool restores = line.snapshot.what == "restore";
     if (restores == line.snapshot.directory.empty()) {
       throw CLI::ValidationError(
@@ -138,6 +143,9 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
       throw CLI::ValidationError("--force is for save");
     if ((saves || restores) && line.client.json)
       throw CLI::ValidationError("--json is for show");
+    const std::string& source = saves ? line.snapshot.from : line.snapshot.file;
+    if (command.count("--cluster") == 0 && !source.empty())
+      line.snapshot.cluster = FindClusterName(source);
     line.exit_code = restores ? RestoreSnapshot(line.snapshot)
                      : saves  ? SaveSnapshot(line.client, line.snapshot)
                               : ShowSnapshot(line.snapshot, line.client.json);

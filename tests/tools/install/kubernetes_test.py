@@ -80,7 +80,8 @@ class Pod:
         volume = HOME / f"data-{self.name}"
         volume.mkdir(exist_ok=True)
         self.socket = f"{volume}/data/agent.sock"
-        words = " ".join(CONTAINER["args"])
+        cluster = shell("kubectl get configmap cachalot -o 'jsonpath={.data.cluster}'")
+        words = " ".join([*CONTAINER["args"], f"--cluster={cluster}"])
         for old, new in {
             "$(POD)": self.name,
             "$(POD_IP)": f"127.0.1.{number + 1}",
