@@ -128,6 +128,9 @@ absl::StatusOr<CronSchedule> CronSchedule::Parse(absl::string_view text,
   schedule.weekdays_.reset(0);
   schedule.is_either_day_ =
       !absl::StartsWith(fields[2], "*") && !absl::StartsWith(fields[4], "*");
+  schedule.follows_clock_ = absl::StartsWith(fields[0], "*") ||
+                            absl::StartsWith(fields[1], "*") ||
+                            schedule.hours_.count() == 24;
   if (schedule.After(absl::UnixEpoch()) == absl::InfiniteFuture()) {
     return wrong("is never due");
   }
@@ -191,8 +194,9 @@ std::vector<absl::Time> CronSchedule::TicksOf(absl::CivilDay day) const {
       continue;
     }
     const absl::TimeZone::TimeInfo when = zone_.At(minute);
+    if (when.kind == when.SKIPPED && follows_clock_) continue;
     ticks.push_back(when.kind == when.SKIPPED ? when.trans : when.pre);
-    if (when.kind == when.REPEATED && hours_.count() == 24) {
+    if (when.kind == when.REPEATED && follows_clock_) {
       ticks.push_back(when.post);
     }
   }

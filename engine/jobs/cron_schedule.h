@@ -16,7 +16,9 @@ namespace cachalot {
 // When a job is due: its ticks. Reads no clock. A copyable value.
 //
 // A time of day that daylight saving skips is due when the clocks change. One
-// that comes twice is due once, unless the job runs in every hour.
+// that comes twice is due once. As under Debian's cron(8), neither applies if
+// the minute or the hour begins with "*": such a job follows the clock, and so
+// does one that runs in every hour.
 class CronSchedule {
  public:
   // `text`: minute, hour, day, month and weekday as in crontab(5)
@@ -30,8 +32,8 @@ class CronSchedule {
   absl::Time After(absl::Time time) const;
   absl::Time UpTo(absl::Time time) const;
 
-  // Equal for schedules with the same ticks and zone, however they are spelled,
-  // and in every release.
+  // Equal for schedules with the same times of day, days and zone, however they
+  // are spelled, and in every release.
   uint64_t Fingerprint() const;
 
   const std::string& text() const { return text_; }
@@ -51,6 +53,7 @@ class CronSchedule {
   absl::TimeZone zone_;
   Field minutes_, hours_, days_, months_, weekdays_;
   bool is_either_day_ = false;  // day and weekday are both given
+  bool follows_clock_ = false;  // when daylight saving begins or ends
 };
 
 // What becomes of ticks that were due while nobody could run them.

@@ -93,6 +93,15 @@ TEST(CronScheduleTest, DaylightSavingNeitherSkipsNorDoublesAJob) {
       ElementsAre("2026-10-25 00:30", "2026-10-25 01:30", "2026-10-25 02:30"));
 }
 
+TEST(CronScheduleTest, AScheduleWithAWildcardFollowsTheClock) {
+  EXPECT_THAT(
+      Ticks("17 * * * *", "2026-03-29 00:00", "Europe/Berlin"),
+      ElementsAre("2026-03-29 00:17", "2026-03-29 01:17", "2026-03-29 02:17"));
+  EXPECT_THAT(
+      Ticks("5 */2 * * *", "2026-10-25 00:00", "Europe/Berlin"),
+      ElementsAre("2026-10-25 00:05", "2026-10-25 01:05", "2026-10-25 03:05"));
+}
+
 // An hourly job, whose runners see the clock at given times of one day.
 class RunTicksTest : public testing::Test {
  protected:
