@@ -19,6 +19,8 @@ namespace {
 
 // February 29 falls on each weekday at least once in forty years.
 constexpr int kDaysBetweenTicksMax = 41 * 366;
+// Bounds the work for a record that is very old.
+constexpr int kDaysCountedMax = 400;
 
 struct FieldForm {
   absl::string_view title;
@@ -159,6 +161,26 @@ absl::Time CronSchedule::UpTo(absl::Time time) const {
     if (next != ticks.begin()) return *std::prev(next);
   }
   return absl::InfinitePast();
+}
+
+uint64_t CronSchedule::Count(absl::Time first, absl::Time last) const {
+  if (last < first) return 0;
+  if (every_ > absl::ZeroDuration()) {
+    return static_cast<uint64_t>(
+        (UpTo(last) - UpTo(first - absl::Nanoseconds(1))) / every_);
+  }
+  const absl::CivilDay end = absl::ToCivilDay(last, zone_);
+  uint64_t count = 0;
+  absl::Time counted = absl::InfinitePast();
+  for (absl::CivilDay day =
+           std::max(absl::ToCivilDay(first, zone_), end - kDaysCountedMax);
+       day <= end; ++day) {
+    for (const absl::Time tick : TicksOf(day)) {
+      if (first <= tick && tick <= last && std::exchange(counted, tick) != tick)
+        ++count;
+    }
+  }
+  return count;
 }
 
 uint64_t CronSchedule::Fingerprint() const {

@@ -31,6 +31,9 @@ class CronSchedule {
   // The first tick after `time`, and the last one that is not.
   absl::Time After(absl::Time time) const;
   absl::Time UpTo(absl::Time time) const;
+  // The number of ticks from `first` to `last`, both included. For five fields,
+  // it looks at no more than the last 400 days.
+  uint64_t Count(absl::Time first, absl::Time last) const;
 
   // Equal for schedules with the same times of day, days and zone, however they
   // are spelled, and in every release.

@@ -27,16 +27,15 @@ JobLease::JobLease(const JobTime& now, std::string key, const Answer& grant)
       valid_until_(grant.lease_end),
       renewed_at_(now) {}
 
-void JobLease::Advance(const JobTime& now, const JobOptions& job,
-                       bool is_in_use, JobPort& port) {
+void JobLease::Advance(const JobTime& now, const std::string& job,
+                       absl::Duration ttl, bool is_in_use, JobPort& port) {
   if (must_end_ || renewal_ != RequestId()) return;
-  const absl::Duration ttl = job.policy.ttl;
   renew_at_ = renewed_at_.fast + (is_in_use || belief_ != Belief::kHeld
                                       ? std::min(kBusyRenewalInterval, ttl / 5)
                                       : IdleRenewalWait(renewed_at_.wall, ttl));
   if (renew_at_ > now.fast) return;
   renewed_at_ = now;
-  renewal_ = port.Submit(job.name, RenewRequest{key_, token_, ttl});
+  renewal_ = port.Submit(job, RenewRequest{key_, token_, ttl});
 }
 
 bool JobLease::OnAnswer(RequestId request, const Answer& answer) {

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "engine/jobs/job_options.h"
 #include "engine/jobs/job_port.h"
 #include "engine/types/action.h"
 
@@ -17,8 +16,8 @@ class JobLease {
   JobLease(const JobTime& now, std::string key, const Answer& grant);
 
   // Renews it if that is due.
-  void Advance(const JobTime& now, const JobOptions& job, bool is_in_use,
-               JobPort& port);
+  void Advance(const JobTime& now, const std::string& job, absl::Duration ttl,
+               bool is_in_use, JobPort& port);
   // False if the answer is to another request.
   bool OnAnswer(RequestId request, const Answer& answer);
   void OnNotice(const NotifyHolder& notice);

@@ -31,6 +31,9 @@ struct JobOptions {
   std::string name;
   CronSchedule schedule;
   JobPolicy policy;
+  // A hash of what the job does, which all its processes should share. Zero:
+  // unknown.
+  uint64_t command = 0;
 
   // The job's part of JobPolicy::spread. It is the same in every release.
   absl::Duration delay() const;

@@ -15,6 +15,14 @@ RequestId JobPort::Submit(const std::string& job, Request&& body) {
   return last_request_;
 }
 
+void JobPort::Trace(const std::string& job, std::string text,
+                    std::optional<JobDrop> drop) {
+  out_.messages.push_back({.job = job,
+                           .text = std::move(text),
+                           .is_trace = true,
+                           .drop = std::move(drop)});
+}
+
 JobPort::Asker JobPort::Take(RequestId request) {
   auto asker = askers_.extract(request);
   CHECK(!asker.empty()) << "request " << request << " is not open";

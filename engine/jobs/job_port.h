@@ -8,6 +8,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/time/time.h"
+#include "engine/jobs/job_drop.h"
 #include "engine/types/event.h"
 #include "engine/types/instant.h"
 #include "engine/types/request.h"
@@ -27,6 +28,15 @@ struct StartRun {
   absl::Time tick;
   uint32_t attempt = 1;
   bool is_triggered = false;
+  // For the processes that the run leaves behind. Zero: none.
+  absl::Duration time_limit;
+};
+
+// Why a run has ended.
+enum class RunEnd : uint8_t {
+  kFinished,     // by itself, or by EndProcesses
+  kInterrupted,  // by the driver, as for the sake of the lock
+  kNotStarted,   // this host lacks the means to start a run
 };
 
 // The driver ends processes of a job. It needs no such order when the lock is
@@ -52,6 +62,10 @@ struct JobMessage {
   // Why the job's lock or record was refused, if it was. The scheduler tries
   // again, unless its driver gives up.
   std::optional<Answer> refusal;
+  // It tells of a start, a success or a drop, and not of a problem of the
+  // runner.
+  bool is_trace = false;
+  std::optional<JobDrop> drop;
 };
 
 // What the driver of a Scheduler must do, in the order of these lists. To be
@@ -75,6 +89,8 @@ class JobPort {
   RequestId Submit(const std::string& job, Request&& body);
   // REQUIRES: `request` is open.
   Asker Take(RequestId request);
+  void Trace(const std::string& job, std::string text,
+             std::optional<JobDrop> drop = std::nullopt);
   SchedulerOutput& out() { return out_; }
 
  private:

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "engine/jobs/field_text.h"
 
 namespace cachalot {
@@ -139,6 +140,56 @@ std::optional<JobRetry> ParseRetry(absl::string_view line, const JobRun& last) {
   return JobRetry{absl::FromUnixMillis(due), DecodeField(words[2])};
 }
 
+std::string NameOfDrop(size_t place) { return absl::StrCat("drop-", place); }
+
+// "FIRST LAST COUNT ATTEMPT REASON", in milliseconds.
+std::string ToLine(const JobDrop& drop) {
+  return absl::StrCat(absl::ToUnixMillis(drop.first), " ",
+                      absl::ToUnixMillis(drop.last), " ", drop.count, " ",
+                      drop.attempt, " ", ToField(drop.reason));
+}
+
+std::optional<JobDrop> ParseDrop(absl::string_view line) {
+  const std::vector<absl::string_view> words =
+      absl::StrSplit(line, absl::MaxSplits(' ', 4));
+  JobDrop drop;
+  int64_t first = 0;
+  int64_t last = 0;
+  if (words.size() != 5 || !absl::SimpleAtoi(words[0], &first) ||
+      !absl::SimpleAtoi(words[1], &last) ||
+      !absl::SimpleAtoi(words[2], &drop.count) ||
+      !absl::SimpleAtoi(words[3], &drop.attempt)) {
+    return std::nullopt;
+  }
+  drop.first = absl::FromUnixMillis(first);
+  drop.last = absl::FromUnixMillis(last);
+  drop.reason = DecodeField(words[4]);
+  return drop;
+}
+
+// "TOKEN COMMAND". An older runner keeps the line of its predecessor, so the
+// line counts only with the token of the status.
+uint64_t ParseCommandHash(absl::string_view line, FencingToken token) {
+  uint64_t command = 0;
+  return absl::ConsumePrefix(&line, token.ToString() + " ") &&
+                 absl::SimpleAtoi(line, &command)
+             ? command
+             : 0;
+}
+
+// "TIME COMMAND HOST".
+std::optional<JobConflict> ParseConflict(absl::string_view line) {
+  const std::vector<absl::string_view> words =
+      absl::StrSplit(line, absl::MaxSplits(' ', 2));
+  JobConflict conflict;
+  if (words.size() != 3 || !FromField(words[0], conflict.noted_at) ||
+      !FromField(words[1], conflict.command)) {
+    return std::nullopt;
+  }
+  conflict.host = DecodeField(words[2]);
+  return conflict;
+}
+
 // A runner of 0.10.0 replaces the last run, and leaves the history as it is.
 void AddLastRun(JobRun last, std::vector<JobRun>& history) {
   if (!history.empty() &&
@@ -171,9 +222,14 @@ JobStatus JobStatus::Parse(absl::string_view text) {
   };
   JobStatus status;
   VisitStatusFields(status, take);
+  take("dropped", status.dropped);
+  status.command = ParseCommandHash(take_text("command"), status.token);
+  status.conflict = ParseConflict(take_text("conflict"));
   for (size_t i = 0; i < kHistoryMax; ++i) {
     if (std::optional<JobRun> run = ParsePastRun(take_text(NameOfPastRun(i))))
       status.history.push_back(*std::move(run));
+    if (std::optional<JobDrop> drop = ParseDrop(take_text(NameOfDrop(i))))
+      status.drops.push_back(*std::move(drop));
   }
   if (fields.contains("last-start")) {
     JobRun last;
@@ -205,10 +261,17 @@ std::string JobStatus::ToString() const {
   VisitStatusFields(*this, add);
   if (current.has_value()) VisitRunFields("current", *current, add);
   if (last() != nullptr) VisitRunFields("last", *last(), add);
-  if (last() != nullptr && retry.has_value()) {
+  if (last() != nullptr && retry.has_value() && !current.has_value()) {
     add("retry",
         absl::StrCat(absl::ToUnixMillis(last()->start), " ",
                      absl::ToUnixMillis(retry->due), " ", retry->record));
+  }
+  if (dropped != 0) add("dropped", dropped);
+  if (command != 0)
+    add("command", absl::StrCat(token.ToString(), " ", command));
+  if (conflict.has_value()) {
+    add("conflict", absl::StrCat(ToField(conflict->noted_at), " ",
+                                 conflict->command, " ", conflict->host));
   }
   text += unknown_lines;
   for (size_t i = 0; i < history.size(); ++i) {
@@ -216,6 +279,12 @@ std::string JobStatus::ToString() const {
         absl::StrCat(NameOfPastRun(i), ": ", ToLine(history[i]), "\n");
     // The first line has the attempt of the last run, which bounds the retries.
     if (i > 0 && text.size() + line.size() > kBytesWithHistoryMax) break;
+    text += line;
+  }
+  for (size_t i = 0; i < drops.size(); ++i) {
+    const std::string line =
+        absl::StrCat(NameOfDrop(i), ": ", ToLine(drops[i]), "\n");
+    if (text.size() + line.size() > kBytesWithHistoryMax) break;
     text += line;
   }
   return text;
@@ -233,6 +302,20 @@ void JobStatus::EndRun(int exit_code, std::optional<absl::Duration> duration) {
     ++failures;
   }
   if (history.size() > kHistoryMax) history.pop_back();
+}
+
+void JobStatus::AddDrop(const JobDrop& drop) {
+  dropped += drop.count;
+  if (!drops.empty() && drops[0].reason == drop.reason &&
+      drops[0].attempt == 1 && drop.attempt == 1 &&
+      drops[0].last < drop.first &&
+      (last() == nullptr || last()->tick < drops[0].first)) {
+    drops[0].last = drop.last;
+    drops[0].count += drop.count;
+    return;
+  }
+  drops.insert(drops.begin(), drop);
+  if (drops.size() > kHistoryMax) drops.pop_back();
 }
 
 void JobStatus::Retire(absl::Time now) {

@@ -9,6 +9,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/jobs/job_drop.h"
 #include "engine/types/ids.h"
 
 namespace cachalot {
@@ -46,6 +47,18 @@ struct JobRetry {
   friend bool operator==(const JobRetry&, const JobRetry&) = default;
 };
 
+// A standby that has another command than the runner.
+struct JobConflict {
+  // The standby repeats its note once a minute.
+  static constexpr absl::Duration kLifetime = absl::Seconds(150);
+
+  absl::Time noted_at;
+  uint64_t command = 0;
+  std::string host;
+
+  friend bool operator==(const JobConflict&, const JobConflict&) = default;
+};
+
 // What operators see of a scheduled job, and what they have ordered. Ticks do
 // not depend on it: they are recorded in the job's own lock.
 //
@@ -61,6 +74,9 @@ struct JobStatus {
   void EndRun(int exit_code, std::optional<absl::Duration> duration);
   // Null before the first run has ended.
   const JobRun* last() const { return history.empty() ? nullptr : &history[0]; }
+
+  // Extends the latest drop if `drop` continues it.
+  void AddDrop(const JobDrop& drop);
 
   void Retire(absl::Time now);
   void Resume(absl::Time now);
@@ -78,6 +94,12 @@ struct JobStatus {
   std::optional<absl::Time> last_success;  // when that run started
   uint64_t runs = 0;
   uint64_t failures = 0;
+  std::vector<JobDrop> drops;  // the latest first
+  uint64_t dropped = 0;        // ticks and retries
+  uint64_t command = 0;        // JobOptions::command
+
+  // Written by a standby.
+  std::optional<JobConflict> conflict;
 
   // Written by operators. The runner clears the trigger when a run starts.
   std::optional<absl::Time> triggered_at;

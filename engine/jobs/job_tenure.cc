@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
@@ -17,6 +18,8 @@ constexpr absl::Duration kPauseAfterLoss = absl::Seconds(1);
 constexpr absl::Duration kFirstDelayMax = absl::Seconds(1);
 constexpr absl::Duration kFurtherDelayMax = absl::Milliseconds(50);
 constexpr absl::Duration kLateMemory = absl::Seconds(10);
+// How long it may delay the first tick after a change of the schedule.
+constexpr absl::Duration kChangeDelayMax = absl::Seconds(5);
 // How long it may delay the release of the lock.
 constexpr absl::Duration kLastWriteMax = absl::Seconds(1);
 
@@ -45,16 +48,20 @@ JobTenure::JobTenure(const Context& context, const std::string& host,
       lease_(context.now, key_, grant),
       plan_(context.job.schedule, context.job.policy.missed,
             grant.values.empty() ? "" : grant.values.front()),
+      inherited_record_(plan_.last()),
       status_(context.job.name, grant.token, host),
       began_(context.now.fast),
       claim_late_at_(began_ - kLateMemory),
       has_changed_schedule_(plan_.is_of_other_schedule()) {
+  if (has_changed_schedule_) plan_.NoteChange(context.now.wall);
   Describe(context);
 }
 
 // A record that is being written counts, and so does the run that follows it.
-void JobTenure::Reconfigure(const JobOptions& job) {
-  plan_ = TickPlan(job.schedule, job.policy.missed, plan_.record());
+void JobTenure::Reconfigure(const Context& context) {
+  const JobOptions& job = context.job;
+  plan_.Reconfigure(job.schedule, job.policy.missed, context.now.wall);
+  status_.DescribeCommand(job.command);
   if (state_ == State::kConfirming) Enter(State::kIdle);
 }
 
@@ -65,21 +72,28 @@ void JobTenure::Enter(State state, FastInstant due) {
 }
 
 void JobTenure::Advance(const Context& context) {
+  FollowPredecessor(context);
   while (Step(context)) {
   }
   if (state_ == State::kOver) return;
-  lease_.Advance(context.now, context.job,
+  lease_.Advance(context.now, context.job.name,
+                 (is_running() ? run_policy_ : context.job.policy).ttl,
                  is_lock_in_use_ || state_ != State::kIdle, context.port);
   status_.Advance(context.now.fast, context.port);
 }
 
 FastInstant JobTenure::NextDeadline() const {
-  const bool may_be_cut_off =
-      state_ == State::kRecording || state_ == State::kClaiming;
   return std::min({due_, stuck_at_, lease_.NextDeadline(),
-                   status_.NextDeadline(),
-                   may_be_cut_off ? stop_by_.value_or(FastInstant::Never())
-                                  : FastInstant::Never()});
+                   status_.NextDeadline(), CutOffAt()});
+}
+
+// When a stop gives up a run that is about to start. Only the answer to a
+// record tells whether its tick is dropped or left to a successor.
+FastInstant JobTenure::CutOffAt() const {
+  const FastInstant by = stop_by_.value_or(FastInstant::Never());
+  if (state_ == State::kRecording && by != FastInstant::Never())
+    return by + kLastWriteMax;
+  return state_ == State::kClaiming ? by : FastInstant::Never();
 }
 
 void JobTenure::CheckInvariants() const {
@@ -109,7 +123,7 @@ bool JobTenure::Step(const Context& context) {
   }
   // A tick that is being recorded would be lost, so it counts as running.
   if (stop_by_.has_value() &&
-      (state_ < State::kRecording || *stop_by_ <= now)) {
+      (state_ < State::kRecording || CutOffAt() <= now)) {
     End(context, {});
     return true;
   }
@@ -126,16 +140,53 @@ bool JobTenure::Step(const Context& context) {
 
 // --- Choosing a run ----------------------------------------------------------
 
+void JobTenure::FollowPredecessor(const Context& context) {
+  const auto& [now, job, port] = context;
+  const std::optional<StatusKeeper::Predecessor> former =
+      status_.TakePredecessor();
+  if (!former.has_value()) return;
+  std::optional<absl::Time> next = former->next_tick;
+  if (next.has_value()) *next -= job.delay();
+  if (plan_.is_of_other_schedule()) {
+    plan_.Identify(former->schedule, next);
+    if (state_ == State::kConfirming) Enter(State::kIdle);
+    return Describe(context);
+  }
+  if (!next.has_value() || *next < absl::UnixEpoch() ||
+      former->schedule != job.schedule.text() ||
+      inherited_record_ > now.wall + kClockErrorMax) {
+    return;
+  }
+  const absl::Time reported = *next - absl::Nanoseconds(1);
+  // With another delay, the predecessor's next tick is none of this runner's.
+  const JobDrop unreported = plan_.Between(reported, inherited_record_);
+  if (unreported.first == *next)
+    status_.Drop(unreported, JobDrop::kUnreported, port);
+  // Skipping writes no record, and must not be counted again.
+  const std::vector<JobDrop>& drops = status_.status().drops;
+  if (plan_.MaySkip(now.wall - job.delay()) && !drops.empty() &&
+      drops[0].attempt == 1 && drops[0].last < now.wall) {
+    plan_.SkipTo(drops[0].last);
+  }
+}
+
+// The status may have a retry, the former schedule, or ticks that were skipped.
+FastInstant JobTenure::StatusAwaitedUntil(const Context& context) const {
+  const auto& [now, job, port] = context;
+  if (status_.has_inherited() || status_.is_denied()) return began_;
+  if (plan_.is_of_other_schedule()) return began_ + kChangeDelayMax;
+  return job.policy.retries > 0 || plan_.MaySkip(now.wall - job.delay())
+             ? began_ + kFirstDelayMax
+             : began_;
+}
+
 bool JobTenure::StepIdle(const Context& context) {
   const auto& [now, job, port] = context;
   if (has_clock_stepped_) {
     Resign(context, "the clock of this host was set");
     return true;
   }
-  // The status may have a retry.
-  const bool awaits_status = job.policy.retries > 0 && !status_.has_inherited();
-  due_ =
-      std::max(not_before_, awaits_status ? began_ + kFirstDelayMax : began_);
+  due_ = std::max(not_before_, StatusAwaitedUntil(context));
   if (due_ > now.fast) return false;
   const std::optional<absl::Time> restart = plan_.FindRestart(now.wall);
   run_ = restart.has_value() ? std::nullopt : FindDueRun(context);
@@ -172,8 +223,10 @@ std::optional<JobRun> JobTenure::FindDueRun(const Context& context) {
   const JobStatus& status = status_.status();
   const std::optional<absl::Time> retry_at = FindRetryTime(context);
   if (!HoldsBackTicks(job, retry_at)) {
+    const absl::Time last = plan_.last();
     if (const auto tick = plan_.FindDue(now.wall - job.delay()))
       return JobRun{.tick = *tick};
+    DropMissed(context, plan_.Between(last, plan_.last()));
   }
   if (retry_at.has_value() && *retry_at <= now.wall) {
     const JobRun& failed = *status.last();
@@ -196,13 +249,24 @@ std::optional<absl::Time> JobTenure::FindRetryTime(const Context& context) {
   if (status.retry->record != plan_.record() ||
       status.last()->attempt > policy.retries ||
       status.retired_at.has_value() || status_.is_denied()) {
-    status_.DropRetry();
+    status_.DropRetry(
+        status.retired_at.has_value() ? JobDrop::kRetired : JobDrop::kChanged,
+        context.port);
     return std::nullopt;
   }
   // The clock that has planned it may have been far ahead.
   const absl::Time now = context.now.wall;
   const absl::Time due = status.retry->due;
   return due > now + policy.retry_delay + kClockErrorMax ? now : due;
+}
+
+void JobTenure::DropMissed(const Context& context, const JobDrop& ticks) {
+  const JobRun* const last = status_.status().last();
+  const bool overlaps =
+      last != nullptr && last->duration.has_value() &&
+      last->start + *last->duration >= ticks.first + context.job.delay();
+  status_.Drop(ticks, overlaps ? JobDrop::kOverlap : JobDrop::kMissed,
+               context.port);
 }
 
 void JobTenure::Describe(const Context& context) {
@@ -251,7 +315,12 @@ void JobTenure::OnConfirmed(const Context& context, const Answer& lock) {
     if (!successor.empty()) return End(context, {std::move(successor)});
   }
   if (run_.has_value() && !IsTick(*run_)) return Claim(context);
+  passed_ = plan_.Between(plan_.last(), run_.has_value()
+                                            ? run_->tick - absl::Nanoseconds(1)
+                                            : restart_);
+  const std::string former_record = plan_.record();
   plan_.Record(run_.has_value() ? run_->tick : restart_);
+  if (!run_.has_value()) status_.MoveRetry(former_record, plan_.record());
   WriteRecord(context);
 }
 
@@ -266,7 +335,14 @@ void JobTenure::OnRecorded(const Context& context, const Answer& answer) {
   if (answer.outcome == Outcome::kNotHeld) return lease_.NoteLost();
   if (answer.outcome == Outcome::kOk) {
     stuck_at_ = FastInstant::Never();
-    return run_.has_value() ? Claim(context) : Enter(State::kIdle);
+    if (run_.has_value() && context.job.policy.missed != MissedTicks::kRunAll) {
+      DropMissed(context, passed_);
+    } else {
+      status_.Drop(passed_, JobDrop::kChanged, context.port);
+    }
+    if (run_.has_value()) return Claim(context);
+    Describe(context);
+    return Enter(State::kIdle);
   }
   due_ = context.now.fast + kRecordFailurePause;
   if (answer.outcome != Outcome::kBusy) return;
@@ -309,16 +385,7 @@ bool JobTenure::StepClaiming(const Context& context) {
   if (is_late && claim_ends_at_ > now.fast) return false;
   if (claim == kForbidden ||
       (is_late && (!IsTick(*run_) || status_.Forbids(now.wall)))) {
-    const JobStatus& status = status_.status();
-    if (IsTick(*run_)) {
-      const absl::Time resumed_at = status.retired_at.has_value()
-                                        ? now.wall
-                                        : status.resumed_at.value_or(now.wall);
-      plan_.SkipTo(std::min(resumed_at, now.wall) - job.delay());
-    }
-    status_.EndClaim(/*starts=*/false);
-    if (run_->attempt > 1) status_.DropRetry();
-    Enter(State::kIdle);
+    AbandonClaim(context);
     return true;
   }
   if (!lease_.AllowsStart(now.fast)) {
@@ -331,17 +398,41 @@ bool JobTenure::StepClaiming(const Context& context) {
   return true;
 }
 
+void JobTenure::AbandonClaim(const Context& context) {
+  const auto& [now, job, port] = context;
+  const JobStatus& status = status_.status();
+  status_.EndClaim(/*starts=*/false);
+  if (IsTick(*run_)) {
+    const absl::Time resumed_at = status.retired_at.has_value()
+                                      ? now.wall
+                                      : status.resumed_at.value_or(now.wall);
+    plan_.SkipTo(std::min(resumed_at, now.wall) - job.delay());
+    status_.Drop(plan_.Between(run_->tick - absl::Nanoseconds(1), plan_.last()),
+                 JobDrop::kRetired, port);
+  } else if (run_->attempt > 1 && plan_.next() + job.delay() <= now.wall) {
+    // Ticks must not depend on the status.
+    status_.DropRetry(JobDrop::kReplaced, port);
+  }
+  Enter(State::kIdle);
+}
+
 // --- Running -----------------------------------------------------------------
 
 void JobTenure::Start(const Context& context) {
+  if (run_->attempt == 1) status_.DropRetry(JobDrop::kReplaced, context.port);
   status_.EndClaim(/*starts=*/true);
+  context.port.Trace(
+      context.job.name,
+      absl::StrCat(NameRun(run_->tick, run_->attempt), " started on ",
+                   run_->host, run_->is_triggered ? " by a trigger" : ""));
+  run_policy_ = context.job.policy;
   phase_ = RunPhase::kActive;
   is_lock_in_use_ = may_hand_over_ = true;
   has_changed_schedule_ = false;
   started_at_ = context.now.fast;
-  context.port.out().starts.push_back({context.job.name, lease_.token(),
-                                       run_->tick, run_->attempt,
-                                       run_->is_triggered});
+  context.port.out().starts.push_back(
+      {context.job.name, lease_.token(), run_->tick, run_->attempt,
+       run_->is_triggered, run_policy_.time_limit});
   Enter(State::kRunning);
 }
 
@@ -357,7 +448,7 @@ void JobTenure::GuardRun(const Context& context) {
       due_ = std::min(due_, at);
     }
   };
-  const absl::Duration limit = context.job.policy.time_limit;
+  const absl::Duration limit = run_policy_.time_limit;
   if (limit > absl::ZeroDuration())
     end_at(started_at_ + limit, RunPhase::kTimedOut,
            EndProcesses::Cause::kTimeLimit);
@@ -365,19 +456,20 @@ void JobTenure::GuardRun(const Context& context) {
     end_at(*stop_by_, RunPhase::kShutDown, EndProcesses::Cause::kShutdown);
 }
 
-void JobTenure::OnRunEnded(const Context& context, int exit_code,
-                           bool could_start) {
+void JobTenure::OnRunEnded(const Context& context, int exit_code, RunEnd end) {
   const auto& [now, job, port] = context;
   if (!is_running()) return;
-  const bool is_timed_out =
-      std::exchange(phase_, RunPhase::kNone) == RunPhase::kTimedOut;
+  const RunPhase phase = std::exchange(phase_, RunPhase::kNone);
+  const bool is_timed_out = phase == RunPhase::kTimedOut;
   const bool is_interrupted = exit_code == JobRun::kInterrupted;
   if (is_timed_out && !is_interrupted) exit_code = JobRun::kTimedOut;
-  // A run that has lost its lock may have been revoked on purpose, and an
-  // interrupted one may have succeeded.
+  // A run that has lost its lock may have been revoked on purpose. After a
+  // signal, the code may be that of a shell whose program has succeeded.
+  const bool is_cut_short =
+      end == RunEnd::kInterrupted || phase == RunPhase::kShutDown;
   std::optional<JobRetry> retry;
-  if (exit_code != 0 && !is_interrupted && state_ == State::kRunning &&
-      run_->attempt <= job.policy.retries) {
+  if (exit_code != 0 && !is_interrupted && !is_cut_short &&
+      state_ == State::kRunning && run_->attempt <= job.policy.retries) {
     retry = {now.wall + job.policy.retry_delay, plan_.record()};
   }
   if (exit_code != 0 && !is_interrupted) {
@@ -389,7 +481,16 @@ void JobTenure::OnRunEnded(const Context& context, int exit_code,
             ? absl::StrCat("; retry ", run_->attempt, " of ",
                            job.policy.retries, " follows in ",
                            absl::FormatDuration(job.policy.retry_delay))
-            : "");
+            : "",
+        is_cut_short ? "; the runner had interrupted it" : "");
+  } else {
+    port.Trace(
+        job.name,
+        absl::StrCat(NameRun(run_->tick, run_->attempt),
+                     is_interrupted ? " was interrupted" : " succeeded",
+                     " after ",
+                     absl::FormatDuration(absl::Trunc(now.fast - started_at_,
+                                                      absl::Milliseconds(1)))));
   }
   status_.EndRun(
       exit_code,
@@ -397,7 +498,8 @@ void JobTenure::OnRunEnded(const Context& context, int exit_code,
       std::move(retry));
   if (state_ != State::kRunning) return;
   Enter(State::kIdle);
-  if (!could_start) Resign(context, "the run could not be started");
+  if (end == RunEnd::kNotStarted)
+    Resign(context, "the run could not be started");
 }
 
 // --- Giving up the lock ------------------------------------------------------
@@ -409,7 +511,21 @@ void JobTenure::Resign(const Context& context, absl::string_view why) {
   End(context, {.pause = pause});
 }
 
+// A retry needs no report, because it stays in the status.
+void JobTenure::ReportUnstarted(const Context& context) {
+  if (!run_.has_value() || run_->attempt > 1) return;
+  if (state_ == State::kClaiming && IsTick(*run_)) {
+    status_.Drop({run_->tick, run_->tick, 1}, JobDrop::kStopped, context.port);
+  } else if (state_ == State::kClaiming || state_ == State::kRecording) {
+    context.port.Trace(context.job.name,
+                       NameRun(run_->tick, 1) +
+                           " did not start here, and is dropped unless the "
+                           "next runner starts it");
+  }
+}
+
 void JobTenure::End(const Context& context, Ending ending) {
+  ReportUnstarted(context);
   if (state_ == State::kClaiming) status_.EndClaim(/*starts=*/false);
   ending_ = std::move(ending);
   stuck_at_ = FastInstant::Never();

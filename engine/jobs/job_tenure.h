@@ -37,7 +37,7 @@ class JobTenure {
             const Answer& grant);
 
   // Each of these is followed by Advance().
-  void Reconfigure(const JobOptions& job);
+  void Reconfigure(const Context& context);
   // No run begins, and the current one ends at `by`. Nothing: the job goes on.
   void Stop(std::optional<FastInstant> by) { stop_by_ = by; }
   // False if the answer is to another request.
@@ -47,7 +47,7 @@ class JobTenure {
   void OnStatusChanged(std::optional<absl::string_view> text) {
     status_.NoteChange(text);
   }
-  void OnRunEnded(const Context& context, int exit_code, bool could_start);
+  void OnRunEnded(const Context& context, int exit_code, RunEnd end);
   void OnClockStepped() { has_clock_stepped_ = true; }
   void OnLockUnused() { is_lock_in_use_ = false; }
 
@@ -84,6 +84,12 @@ class JobTenure {
   bool StepClaiming(const Context& context);
   bool StepEnding(const Context& context);
 
+  void FollowPredecessor(const Context& context);
+  FastInstant StatusAwaitedUntil(const Context& context) const;
+  FastInstant CutOffAt() const;
+  void DropMissed(const Context& context, const JobDrop& ticks);
+  void AbandonClaim(const Context& context);
+  void ReportUnstarted(const Context& context);
   std::optional<JobRun> FindDueRun(const Context& context);
   std::optional<absl::Time> FindRetryTime(const Context& context);
   void OnConfirmed(const Context& context, const Answer& lock);
@@ -100,6 +106,7 @@ class JobTenure {
   std::string key_;
   JobLease lease_;
   TickPlan plan_;
+  absl::Time inherited_record_;
   StatusKeeper status_;
   FastInstant began_;
   bool has_clock_stepped_ = false;
@@ -111,6 +118,8 @@ class JobTenure {
   // From kConfirming on. Without a run, `restart_` is recorded.
   std::optional<JobRun> run_;
   absl::Time restart_;
+  JobDrop
+      passed_;  // the ticks over which the record that is being written passes
   // The runner resigns unless the record is written by then.
   FastInstant stuck_at_ = FastInstant::Never();
   std::string obstacle_;
@@ -118,6 +127,8 @@ class JobTenure {
   FastInstant claim_ends_at_;
   FastInstant claim_late_at_;  // when a tick last started without its claim
   FastInstant started_at_;     // of the run
+  JobPolicy
+      run_policy_;  // at its start, because a reload applies from the next
   RunPhase phase_ = RunPhase::kNone;
   bool is_lock_in_use_ = false;  // by processes of the job
 

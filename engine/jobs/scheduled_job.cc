@@ -41,22 +41,26 @@ void ScheduledJob::ApplyDefaults() {
 
 std::string ScheduledJob::key() const { return kCronPrefix + options_.name; }
 
-void ScheduledJob::Reconfigure(JobOptions options, JobPort& port) {
+void ScheduledJob::Reconfigure(const JobTime& now, JobOptions options,
+                               JobPort& port) {
   const std::string owner = options_.policy.owner;
   options_ = std::move(options);
   ApplyDefaults();
   stop_by_.reset();
   if (state_ == State::kStandby && options_.policy.owner != owner)
     port.out().withdrawals.push_back(request_);
+  if (state_ == State::kStandby)
+    due_ = std::min(due_, now.fast + kFirstInspection);
   if (state_ == State::kPaused) due_ = FastInstant();
   if (!tenure_.has_value()) return;
-  tenure_->Reconfigure(options_);
+  tenure_->Reconfigure({now, options_, port});
   tenure_->Stop(std::nullopt);
 }
 
 void ScheduledJob::Stop(FastInstant by, JobPort& port) {
   stop_by_ = std::min(by, stop_by_.value_or(by));
   if (tenure_.has_value()) tenure_->Stop(stop_by_);
+  command_check_.End(options_, port);
   LeaveQueue(port);
 }
 
@@ -69,6 +73,8 @@ void ScheduledJob::LeaveQueue(JobPort& port) {
 
 bool ScheduledJob::OnAnswer(const JobTime& now, RequestId request,
                             const Answer& answer, JobPort& port) {
+  if (command_check_.OnAnswer(now, options_, host_, request, answer, port))
+    return true;
   if (request == inspection_) {
     CompareSchedules(answer, port);
   } else if (request != request_) {
@@ -136,11 +142,11 @@ void ScheduledJob::OnStatusChanged(std::optional<absl::string_view> text) {
   if (tenure_.has_value()) tenure_->OnStatusChanged(text);
 }
 
-void ScheduledJob::OnRunEnded(const JobTime& now, int exit_code,
-                              bool could_start, JobPort& port) {
+void ScheduledJob::OnRunEnded(const JobTime& now, int exit_code, RunEnd end,
+                              JobPort& port) {
   is_running_ = false;
   if (tenure_.has_value())
-    tenure_->OnRunEnded({now, options_, port}, exit_code, could_start);
+    tenure_->OnRunEnded({now, options_, port}, exit_code, end);
 }
 
 void ScheduledJob::OnLockUnused() {
@@ -185,6 +191,7 @@ void ScheduledJob::Advance(const JobTime& now, JobPort& port) {
   if (NextDeadline() > now.fast) return;
   if (state_ == State::kStandby) {
     inspection_ = port.Submit(options_.name, GetRequest{.key = key()});
+    command_check_.Begin(options_, port);
     due_ = now.fast + kInspectionInterval;
     return;
   }

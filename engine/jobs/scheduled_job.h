@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "engine/jobs/command_check.h"
 #include "engine/jobs/job_options.h"
 #include "engine/jobs/job_port.h"
 #include "engine/jobs/job_tenure.h"
@@ -19,7 +20,7 @@ class ScheduledJob {
   ScheduledJob(JobOptions options, std::string host);
 
   // Each of these is followed by Advance().
-  void Reconfigure(JobOptions options, JobPort& port);
+  void Reconfigure(const JobTime& now, JobOptions options, JobPort& port);
   // The job ends when its current run has, which is ended at `by`.
   void Stop(FastInstant by, JobPort& port);
   // False if the answer is no longer awaited.
@@ -27,8 +28,7 @@ class ScheduledJob {
                 JobPort& port);
   void OnNotice(const NotifyHolder& notice);
   void OnStatusChanged(std::optional<absl::string_view> text);
-  void OnRunEnded(const JobTime& now, int exit_code, bool could_start,
-                  JobPort& port);
+  void OnRunEnded(const JobTime& now, int exit_code, RunEnd end, JobPort& port);
   void OnLockUnused();
 
   void Advance(const JobTime& now, JobPort& port);
@@ -65,6 +65,7 @@ class ScheduledJob {
   FastInstant due_;
   RequestId request_;     // the acquire or the release
   RequestId inspection_;  // with which a standby reads the record
+  CommandCheck command_check_;
   std::optional<JobTenure> tenure_;
   absl::Duration pause_;     // after the release
   bool is_running_ = false;  // also without the lock, if the driver allows that

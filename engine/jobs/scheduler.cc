@@ -34,7 +34,7 @@ void Scheduler::Configure(const JobTime& now, std::vector<JobOptions> jobs) {
   for (JobOptions& options : jobs) {
     const std::string& name = *names.insert(options.name).first;
     if (const auto known = jobs_.find(name); known != jobs_.end()) {
-      known->second.job.Reconfigure(std::move(options), port_);
+      known->second.job.Reconfigure(now, std::move(options), port_);
     } else {
       jobs_.emplace(name, Entry{ScheduledJob(std::move(options), host_)});
     }
@@ -87,10 +87,10 @@ void Scheduler::OnNotice(const JobTime& now, const NotifyHolder& notice) {
 }
 
 void Scheduler::OnRunEnded(const JobTime& now, absl::string_view job,
-                           int exit_code, bool could_start) {
+                           int exit_code, RunEnd end) {
   const auto found = jobs_.find(job);
   if (found == jobs_.end()) return;
-  found->second.job.OnRunEnded(now, exit_code, could_start, port_);
+  found->second.job.OnRunEnded(now, exit_code, end, port_);
   Settle(now, found);
 }
 

@@ -38,9 +38,8 @@ class Scheduler {
 
   void OnAnswer(const JobTime& now, RequestId request, const Answer& answer);
   void OnNotice(const JobTime& now, const NotifyHolder& notice);
-  // `could_start` is false if this host lacks the means to start a run.
   void OnRunEnded(const JobTime& now, absl::string_view job, int exit_code,
-                  bool could_start = true);
+                  RunEnd end = RunEnd::kFinished);
   // No process of the job needs the lock any more.
   void OnLockUnused(const JobTime& now, absl::string_view job);
 

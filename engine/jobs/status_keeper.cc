@@ -18,6 +18,13 @@ JobStatus StatusIn(const Answer& answer) {
   return JobStatus::Parse(answer.values.empty() ? "" : answer.values.front());
 }
 
+JobDrop RetryOf(const JobRun& failed) {
+  return {.first = failed.tick,
+          .last = failed.tick,
+          .count = 1,
+          .attempt = failed.attempt + 1};
+}
+
 }  // namespace
 
 StatusKeeper::StatusKeeper(const std::string& job, FencingToken token,
@@ -34,12 +41,17 @@ void StatusKeeper::Describe(const JobOptions& job, absl::Time next_tick) {
     field = std::move(value);
     ++version_;
   };
+  DescribeCommand(job.command);
   set(own_.schedule, job.schedule.text());
   set(own_.zone, job.schedule.zone_name());
   set(own_.next_tick, std::optional(next_tick));
   set(own_.alert_after, job.policy.alert_after > absl::ZeroDuration()
                             ? std::optional(job.policy.alert_after)
                             : std::nullopt);
+}
+
+void StatusKeeper::DescribeCommand(uint64_t command) {
+  if (std::exchange(own_.command, command) != command) ++version_;
 }
 
 void StatusKeeper::BeginClaim(const JobRun& run, absl::Time due) {
@@ -68,8 +80,9 @@ void StatusKeeper::DecideClaim(absl::Time now) {
     return;
   }
   claim_ = Claim::kWriting;
+  // A retry is not stored beside a current run, and returns if that does not
+  // start.
   own_.current = claimed_;
-  own_.retry.reset();
   // Any run that starts after a trigger satisfies it.
   if (own_.triggered_at.has_value())
     satisfied_trigger_ = std::exchange(own_.triggered_at, std::nullopt);
@@ -77,13 +90,10 @@ void StatusKeeper::DecideClaim(absl::Time now) {
 
 void StatusKeeper::EndClaim(bool starts) {
   const Claim claim = std::exchange(claim_, Claim::kNone);
+  if (starts) own_.retry.reset();
   if (claim == (starts ? Claim::kConfirmed : Claim::kForbidden)) return;
   own_.current = starts ? std::optional(claimed_) : std::nullopt;
-  if (starts) {
-    own_.retry.reset();
-  } else {
-    satisfied_trigger_.reset();
-  }
+  if (!starts) satisfied_trigger_.reset();
   ++version_;
 }
 
@@ -94,8 +104,23 @@ void StatusKeeper::EndRun(int exit_code, std::optional<absl::Duration> duration,
   ++version_;
 }
 
-void StatusKeeper::DropRetry() {
-  if (std::exchange(own_.retry, std::nullopt).has_value()) ++version_;
+void StatusKeeper::Drop(JobDrop drop, const char* reason, JobPort& port) {
+  if (drop.count == 0) return;
+  drop.reason = reason;
+  own_.AddDrop(drop);
+  ++version_;
+  port.Trace(job_, drop.ToString(), drop);
+}
+
+void StatusKeeper::DropRetry(const char* reason, JobPort& port) {
+  if (!std::exchange(own_.retry, std::nullopt).has_value()) return;
+  Drop(RetryOf(own_.history.front()), reason, port);
+}
+
+void StatusKeeper::MoveRetry(const std::string& from, const std::string& to) {
+  if (!own_.retry.has_value() || own_.retry->record != from) return;
+  own_.retry->record = to;
+  ++version_;
 }
 
 // --- The stored status -------------------------------------------------------
@@ -160,7 +185,7 @@ void StatusKeeper::OnLocked(const JobTime& now, JobStatus&& stored,
     not_before_ = now.fast + kStatusFailurePause;
     return;
   }
-  if (!std::exchange(has_inherited_, true)) Inherit(stored);
+  if (!std::exchange(has_inherited_, true)) Inherit(stored, port);
   TakeOrders(stored, port);
   if (claim_ == Claim::kPending || claim_ == Claim::kWriting)
     DecideClaim(now.wall);
@@ -171,10 +196,22 @@ void StatusKeeper::OnLocked(const JobTime& now, JobStatus&& stored,
       job_, SetValueRequest{key_, status_token_, text_, /*stays=*/true});
 }
 
-void StatusKeeper::Inherit(JobStatus stored) {
-  if (stored.current.has_value())
+void StatusKeeper::Inherit(JobStatus stored, JobPort& port) {
+  predecessor_ = {stored.schedule, stored.next_tick};
+  if (stored.current.has_value()) {
+    const JobRun& run = *stored.current;
+    port.Trace(job_, absl::StrCat(NameRun(run.tick, run.attempt),
+                                  " was interrupted on ", run.host));
     stored.EndRun(JobRun::kInterrupted, std::nullopt);
-  if (own_.runs == 0 && !own_.current.has_value()) own_.retry = stored.retry;
+  }
+  own_.dropped += stored.dropped;
+  own_.drops.insert(own_.drops.end(), stored.drops.begin(), stored.drops.end());
+  own_.drops.resize(std::min(own_.drops.size(), JobStatus::kHistoryMax));
+  if (own_.runs == 0 && !own_.current.has_value()) {
+    own_.retry = stored.retry;
+  } else if (stored.retry.has_value()) {
+    Drop(RetryOf(stored.history.front()), JobDrop::kReplaced, port);
+  }
   own_.runs += stored.runs;
   own_.failures += stored.failures;
   if (!own_.last_success.has_value()) own_.last_success = stored.last_success;
@@ -194,6 +231,7 @@ void StatusKeeper::TakeOrders(const JobStatus& stored, JobPort& port) {
                           : stored.triggered_at;
   own_.retired_at = stored.retired_at;
   own_.resumed_at = stored.resumed_at;
+  own_.conflict = stored.conflict;
   own_.unknown_lines = stored.unknown_lines;
 }
 

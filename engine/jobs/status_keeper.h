@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -30,16 +31,27 @@ class StatusKeeper {
     kForbidden,
   };
 
+  // What the former runner has reported.
+  struct Predecessor {
+    std::string schedule;
+    std::optional<absl::Time> next_tick;
+  };
+
   StatusKeeper(const std::string& job, FencingToken token, std::string host);
 
   // The runner's part, and the orders as they were last read.
   const JobStatus& status() const { return own_; }
   bool has_inherited() const { return has_inherited_; }
+  // Once, when it has inherited.
+  std::optional<Predecessor> TakePredecessor() {
+    return std::exchange(predecessor_, std::nullopt);
+  }
   // Nothing is left to write, as far as it can be written.
   bool is_written() const { return is_denied_ || written_ == version_; }
   bool is_denied() const { return is_denied_; }
 
   void Describe(const JobOptions& job, absl::Time next_tick);
+  void DescribeCommand(uint64_t command);
   // `due` is when the run should have started.
   void BeginClaim(const JobRun& run, absl::Time due);
   Claim claim() const { return claim_; }
@@ -49,7 +61,11 @@ class StatusKeeper {
   void EndClaim(bool starts);
   void EndRun(int exit_code, std::optional<absl::Duration> duration,
               std::optional<JobRetry> retry);
-  void DropRetry();
+  // Both do nothing if there is nothing to drop.
+  void Drop(JobDrop drop, const char* reason, JobPort& port);
+  void DropRetry(const char* reason, JobPort& port);
+  // The record has changed in a way that does not cancel a retry.
+  void MoveRetry(const std::string& from, const std::string& to);
 
   // Somebody has stored `text`, or with nothing, may have stored anything.
   void NoteChange(std::optional<absl::string_view> text);
@@ -68,7 +84,7 @@ class StatusKeeper {
   void OnRead(JobStatus&& stored, JobPort& port);
   void OnLocked(const JobTime& now, JobStatus&& stored, bool has_lock,
                 JobPort& port);
-  void Inherit(JobStatus stored);
+  void Inherit(JobStatus stored, JobPort& port);
   void TakeOrders(const JobStatus& stored, JobPort& port);
   void DecideClaim(absl::Time now);
   void Fail(FastInstant now, const Answer& answer, JobPort& port);
@@ -78,6 +94,7 @@ class StatusKeeper {
   std::string key_;
   JobStatus own_;
   bool has_inherited_ = false;  // what earlier runners have stored
+  std::optional<Predecessor> predecessor_;
   // `version_` counts the changes of `own_`. The others are earlier counts.
   uint64_t version_ = 1;
   uint64_t writing_ = 0;

@@ -6,11 +6,34 @@
 namespace cachalot {
 namespace {
 
+constexpr absl::Duration kSkippedAge = absl::Minutes(1);
+constexpr size_t kErasMax = 16;
+// Bounds the search for a tick that two schedules share.
+constexpr int kSharedTickStepsMax = 256;
+
 // A record is a time in RFC 3339. Ticks are whole milliseconds, so the six
 // digits below carry the fingerprint of the schedule. To 0.9.0 such a record
 // still means the same tick.
 absl::Duration FingerprintIn(absl::Time record) {
   return (record - absl::UnixEpoch()) % absl::Milliseconds(1);
+}
+
+absl::Duration FingerprintOf(const CronSchedule& schedule) {
+  return absl::Nanoseconds(1 + schedule.Fingerprint() % 999'999);
+}
+
+// The first tick of both in (`after`, `through`].
+std::optional<absl::Time> FindSharedTick(const CronSchedule& a,
+                                         const CronSchedule& b,
+                                         absl::Time after, absl::Time through) {
+  for (int step = 0; step < kSharedTickStepsMax; ++step) {
+    const absl::Time of_a = a.After(after);
+    const absl::Time of_b = b.After(after);
+    if (std::max(of_a, of_b) > through) break;
+    if (of_a == of_b) return of_a;
+    after = std::max(of_a, of_b) - absl::Nanoseconds(1);
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -19,7 +42,7 @@ TickPlan::TickPlan(CronSchedule schedule, MissedTicks missed,
                    absl::string_view record)
     : schedule_(std::move(schedule)),
       missed_(missed),
-      fingerprint_(absl::Nanoseconds(1 + schedule_.Fingerprint() % 999'999)),
+      fingerprint_(FingerprintOf(schedule_)),
       record_(record) {
   absl::Time last;
   if (!absl::ParseTime(absl::RFC3339_full, record, &last, nullptr) ||
@@ -32,8 +55,50 @@ TickPlan::TickPlan(CronSchedule schedule, MissedTicks missed,
   MoveTo(last);
 }
 
+void TickPlan::Reconfigure(CronSchedule schedule, MissedTicks missed,
+                           absl::Time now) {
+  missed_ = missed;
+  std::swap(schedule_, schedule);
+  fingerprint_ = FingerprintOf(schedule_);
+  if (last_ == absl::InfiniteFuture()) return;
+  if (FingerprintOf(schedule) != fingerprint_) {
+    if (eras_.size() == kErasMax) eras_.pop_back();
+    eras_.push_back({std::move(schedule), now});
+  }
+  MoveTo(last_);
+}
+
+void TickPlan::NoteChange(absl::Time now) {
+  eras_.push_back({std::nullopt, now});
+  MoveTo(last_);
+}
+
+void TickPlan::Identify(absl::string_view schedule,
+                        std::optional<absl::Time> next) {
+  if (!is_of_other_schedule_ || eras_.empty()) return;
+  // Loading another time zone would be I/O.
+  for (const absl::TimeZone zone : {schedule_.zone(), absl::UTCTimeZone()}) {
+    const absl::StatusOr<CronSchedule> former =
+        CronSchedule::Parse(schedule, zone);
+    if (!former.ok() || FingerprintOf(*former) != FingerprintIn(last_))
+      continue;
+    eras_.front().schedule = *former;
+    return MoveTo(last_);
+  }
+  if (!next.has_value() || *next > eras_.front().until || *next <= last_ ||
+      schedule_.UpTo(*next) != *next) {
+    return;
+  }
+  eras_.front().schedule = schedule_;
+  MoveTo(*next - absl::Nanoseconds(1));
+}
+
 std::optional<absl::Time> TickPlan::FindRestart(absl::Time now) const {
   if (last_ > now + kLeadMax) return now;
+  if (!eras_.empty()) {
+    if (next_ <= eras_.back().until) return std::nullopt;
+    return std::max(last_, eras_.back().until);
+  }
   if (is_of_other_schedule_) return std::max(last_, now);
   return std::nullopt;
 }
@@ -41,14 +106,27 @@ std::optional<absl::Time> TickPlan::FindRestart(absl::Time now) const {
 std::optional<absl::Time> TickPlan::FindDue(absl::Time now) {
   if (next_ > now) return std::nullopt;
   if (missed_ == MissedTicks::kRunAll) return next_;
-  const absl::Time latest = std::max(next_, schedule_.UpTo(now));
-  if (missed_ == MissedTicks::kRunOnce || now - latest < absl::Minutes(1))
+  absl::Time latest = std::max(next_, schedule_.UpTo(now));
+  // Before a change, that one may be a tick of the new schedule alone.
+  for (int step = 0; !eras_.empty() && latest > next_ &&
+                     After(latest - absl::Nanoseconds(1)) != latest;
+       ++step) {
+    latest = step < kSharedTickStepsMax
+                 ? schedule_.UpTo(latest - absl::Nanoseconds(1))
+                 : next_;
+  }
+  if (missed_ == MissedTicks::kRunOnce || now - latest < kSkippedAge)
     return latest;
   MoveTo(latest);
   return std::nullopt;
 }
 
+bool TickPlan::MaySkip(absl::Time now) const {
+  return missed_ == MissedTicks::kSkip && now - next_ >= kSkippedAge;
+}
+
 const std::string& TickPlan::Record(absl::Time time) {
+  std::erase_if(eras_, [time](const Era& era) { return era.until <= time; });
   is_of_other_schedule_ = false;
   MoveTo(time);
   record_ = absl::FormatTime(time - FingerprintIn(time) + fingerprint_,
@@ -60,9 +138,40 @@ void TickPlan::SkipTo(absl::Time time) {
   if (time > last_) MoveTo(time);
 }
 
+JobDrop TickPlan::Between(absl::Time after, absl::Time through) const {
+  JobDrop ticks;
+  const auto add = [&](const CronSchedule& schedule, absl::Time until) {
+    const absl::Time first =
+        after < until ? schedule.After(after) : absl::InfiniteFuture();
+    if (first > until) return;
+    if (ticks.count == 0) ticks.first = first;
+    ticks.last = schedule.UpTo(until);
+    ticks.count += schedule.Count(first, ticks.last);
+  };
+  for (const Era& era : eras_) {
+    if (era.schedule.has_value())
+      add(*era.schedule, std::min(era.until, through));
+    after = std::max(after, era.until);
+  }
+  add(schedule_, through);
+  return ticks;
+}
+
+absl::Time TickPlan::After(absl::Time time) const {
+  for (const Era& era : eras_) {
+    if (era.schedule.has_value()) {
+      const std::optional<absl::Time> shared =
+          FindSharedTick(*era.schedule, schedule_, time, era.until);
+      if (shared.has_value()) return *shared;
+    }
+    time = std::max(time, era.until);
+  }
+  return schedule_.After(time);
+}
+
 void TickPlan::MoveTo(absl::Time last) {
   last_ = last;
-  next_ = schedule_.After(last);
+  next_ = After(last);
 }
 
 }  // namespace cachalot

@@ -3,10 +3,12 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/jobs/cron_schedule.h"
+#include "engine/jobs/job_drop.h"
 
 namespace cachalot {
 
@@ -20,16 +22,30 @@ class TickPlan {
 
   TickPlan(CronSchedule schedule, MissedTicks missed, absl::string_view record);
 
+  // Of the ticks before a change of the schedule, only those count that both
+  // schedules have (README.md, J8).
+  void Reconfigure(CronSchedule schedule, MissedTicks missed, absl::Time now);
+  // The record is of a schedule that has applied until `now`. No tick is known
+  // to be shared until Identify().
+  void NoteChange(absl::Time now);
+  // The former runner has reported this schedule and next tick.
+  void Identify(absl::string_view schedule, std::optional<absl::Time> next);
+
   // The time from which ticks count, if the record is missing, too far ahead or
   // of another schedule. It must be recorded before any tick.
   std::optional<absl::Time> FindRestart(absl::Time now) const;
   // The tick to record and run. Passes over those that MissedTicks drops.
   // REQUIRES: no restart is due.
   std::optional<absl::Time> FindDue(absl::Time now);
+  // Whether FindDue() may pass over ticks without returning a later one.
+  bool MaySkip(absl::Time now) const;
   // Returns the new record.
   const std::string& Record(absl::Time time);
   // Passes over the ticks up to `time`, without a record.
   void SkipTo(absl::Time time);
+
+  // The ticks in (`after`, `through`] of the schedule that applied at the time.
+  JobDrop Between(absl::Time after, absl::Time through) const;
 
   const std::string& record() const { return record_; }
   absl::Time last() const { return last_; }
@@ -37,12 +53,20 @@ class TickPlan {
   bool is_of_other_schedule() const { return is_of_other_schedule_; }
 
  private:
+  // A former schedule, which follows the era before it.
+  struct Era {
+    std::optional<CronSchedule> schedule;  // nothing: unknown
+    absl::Time until;
+  };
+
   void MoveTo(absl::Time last);
+  absl::Time After(absl::Time time) const;
 
   CronSchedule schedule_;
   MissedTicks missed_;
   absl::Duration fingerprint_;
   std::string record_;
+  std::vector<Era> eras_;  // that end after the record, the oldest first
   bool is_of_other_schedule_ = false;
   absl::Time last_ = absl::InfiniteFuture();
   absl::Time next_ = absl::InfiniteFuture();

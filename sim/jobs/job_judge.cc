@@ -28,6 +28,8 @@ Complaint JobJudge::Check(const SimulatedRun& run, const JobPolicy& policy) {
                               earlier.order.is_triggered == order.is_triggered;
     if (is_same_tick && earlier.order.attempt == order.attempt)
       return complain("starts twice");
+    if (is_same_tick && earlier.is_interrupted)
+      return complain("repeats an interrupted run");
     follows_failure = is_same_tick && earlier.HasFailed() &&
                       earlier.order.attempt + 1 == order.attempt;
   }
@@ -36,6 +38,24 @@ Complaint JobJudge::Check(const SimulatedRun& run, const JobPolicy& policy) {
   if (order.is_triggered && order.attempt == 1 && triggers_left <= 0)
     return complain("starts without a trigger");
   return std::nullopt;
+}
+
+Complaint JobJudge::CheckTrace(const std::string& job, absl::Time tick) {
+  bool is_passed = false;
+  for (const SimulatedRun& run : runs_[job]) {
+    if (run.order.is_triggered) continue;
+    if (run.order.tick == tick) return std::nullopt;
+    is_passed |= run.order.tick > tick;
+  }
+  if (!is_passed) return std::nullopt;
+  for (const JobDrop& drop : drops_[job]) {
+    if (drop.attempt == 1 && drop.first <= tick && tick <= drop.last &&
+        drop.reason != JobDrop::kChanged) {
+      return std::nullopt;
+    }
+  }
+  return absl::StrCat("tick ", absl::ToUnixMillis(tick), " of ", job,
+                      " is lost in silence or to an edit");
 }
 
 }  // namespace cachalot::sim

@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "engine/jobs/job_options.h"
 #include "engine/jobs/job_port.h"
@@ -28,6 +29,7 @@ struct SimulatedRun {
   RealInstant end;  // of its leftovers, too
   RealInstant valid_until;
   int exit_code = 0;
+  bool is_interrupted = false;  // by a stop, before its time limit
 };
 
 // Checks each run against the earlier ones of its job (engine/jobs/README.md,
@@ -43,11 +45,19 @@ class JobJudge {
   }
   void NoteTrigger(const std::string& job) { ++triggers_[job]; }
 
+  void NoteDrop(const std::string& job, const JobDrop& drop) {
+    drops_[job].push_back(drop);
+  }
+  // Once a later tick has started, `tick` must have started or been reported
+  // (J8 and J9). Every schedule of the job has it.
+  Complaint CheckTrace(const std::string& job, absl::Time tick);
+
   // In the order of their starts.
   const Runs& RunsOf(const std::string& job) { return runs_[job]; }
 
  private:
   std::map<std::string, Runs> runs_;
+  std::map<std::string, std::vector<JobDrop>> drops_;
   std::map<std::string, int64_t> triggers_;
 };
 

@@ -153,6 +153,19 @@ void JobTrial::DemandTick(const Job& job, absl::Time tick) {
          "a failed run is retried");
 }
 
+// All schedules of the trial have the even seconds.
+void JobTrial::DemandTraces(absl::Time from) {
+  const CronSchedule shared = Every(absl::Seconds(2));
+  for (const Job& job : jobs_) {
+    for (absl::Time tick = shared.After(from);
+         tick < WallAt(world_.now()) && !has_failed();
+         tick = shared.After(tick)) {
+      if (const Complaint complaint = runs_.CheckTrace(job.options.name, tick))
+        judge_.Complain(world_, HostId(1), *complaint);
+    }
+  }
+}
+
 void JobTrial::GiveOrders() {
   const size_t manual_runs = runs_.RunsOf(kManualJob).size();
   runs_.NoteTrigger(kManualJob);
@@ -251,16 +264,19 @@ void JobTrial::SetAClock() {
 }
 
 void JobTrial::RestartARunner() {
+  const absl::Time from = WallAt(world_.now());
   const size_t place = chance_.Below(runners_.size());
   const absl::Duration drain = absl::Seconds(chance_.Below(3));
   runners_[place]->Stop(drain);
   Await("a runner ends after its drain", drain + kPromptBound,
         [&] { return runners_[place]->has_ended(); });
   Observe("a runner has drained", absl::Seconds(6), kFailoverBound);
+  DemandTraces(from);
   StartRunner(place);
 }
 
 void JobTrial::Reload() {
+  const absl::Time from = WallAt(world_.now());
   Job& job = jobs_.front();
   job.interval = absl::Seconds(3) - job.interval;
   job.options.schedule = Every(job.interval);
@@ -270,6 +286,7 @@ void JobTrial::Reload() {
     ConfigureRunner(place);
   }
   Observe("the jobs are reloaded", absl::Seconds(6), kFailoverBound);
+  DemandTraces(from);
 }
 
 void JobTrial::Revoke() {

@@ -39,6 +39,7 @@ class JobTrial {
   void ConfigureRunner(size_t place);
   void RunWithoutFaults();
   void DemandTick(const Job& job, absl::Time tick);
+  void DemandTraces(absl::Time from);
   void GiveOrders();
   void FailAnAgent();
   void SlowDownLinks();

@@ -116,13 +116,20 @@ RealInstant RunnerProcess::due() const {
 
 void RunnerProcess::CarryOut() {
   SchedulerOutput out = std::exchange(scheduler_.output(), {});
+  for (const JobMessage& message : out.messages) {
+    if (message.drop.has_value())
+      shared_.jobs.NoteDrop(message.job, *message.drop);
+  }
   for (const StartRun& order : out.starts) Start(order);
   for (const auto& [job, cause] : out.ends) {
     const bool ends_all = cause == EndProcesses::Cause::kHandOver ||
                           cause == EndProcesses::Cause::kExit;
     for (Live& live : live_) {
-      if (live.run->order.job == job && (ends_all || !live.is_reported))
-        End(live);
+      if (live.run->order.job != job || (!ends_all && live.is_reported))
+        continue;
+      if (!ends_all)
+        live.run->is_interrupted = cause == EndProcesses::Cause::kShutdown;
+      End(live);
     }
   }
   Application& application = *shared_.clients.Find(id_);
@@ -170,7 +177,9 @@ void RunnerProcess::ReportEnds() {
     if (run.CommandEnd() <= now && !std::exchange(live.is_reported, true)) {
       scheduler_.OnRunEnded(
           Now(), run.order.job,
-          run.valid_until < run.command_end ? kTerminated : run.exit_code);
+          run.valid_until < run.command_end ? kTerminated : run.exit_code,
+          run.valid_until < run.command_end ? RunEnd::kInterrupted
+                                            : RunEnd::kFinished);
     }
     if (run.End() <= now) unused.insert(run.order.job);
   }

@@ -893,12 +893,15 @@ mutants(
         },
         "//tests/engine/jobs:scheduler_test": {
             "//engine/jobs:job_tenure.cc": [
+                "interrupted_run_is_retried",
+                "missed_tick_leaves_no_trace",
                 "retry_survives_a_restore",
                 "runner_behind_the_record_stays",
                 "stuck_runner_keeps_the_lock",
                 "trigger_runs_unclaimed",
             ],
             "//engine/jobs:scheduled_job.cc": ["standby_notices_a_step_late"],
+            "//engine/jobs:tick_plan.cc": ["edit_drops_a_shared_tick"],
         },
         "//tests/engine/node:leader_placement_test": {
             "//engine/core:leader_placement.cc": ["leadership_flaps"],

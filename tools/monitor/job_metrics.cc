@@ -102,6 +102,9 @@ std::string FormatJobMetrics(const std::vector<JobView>* jobs, bool has_more) {
   metrics.Add("cachalot_cron_failures_total",
               "Runs that failed or were interrupted.",
               [](const JobView& job) { return job.status.failures; });
+  metrics.Add("cachalot_cron_dropped_total",
+              "Ticks and retries that were due and did not start.",
+              [](const JobView& job) { return job.status.dropped; });
   return head.text() + metrics.text();
 }
 

@@ -50,6 +50,12 @@ JobView JobView::Of(std::string name, const LockInfo& lock, JobStatus status,
   }
   job.overdue =
       std::max(now - status.next_tick.value_or(now), absl::ZeroDuration());
+  if (status.conflict.has_value() &&
+      (!is_reported || lock.waiters == 0 ||
+       status.conflict->command == status.command ||
+       now - status.conflict->noted_at > JobConflict::kLifetime)) {
+    status.conflict.reset();
+  }
   job.status = std::move(status);
   return job;
 }

@@ -53,7 +53,7 @@ void JobRig::RunUntil(double second) {
 bool JobRig::CarryOut(Host& host) {
   const SchedulerOutput out = std::exchange(host.scheduler.output(), {});
   for (const JobMessage& message : out.messages)
-    host.messages.push_back(message.text);
+    (message.is_trace ? host.traces : host.messages).push_back(message.text);
   for (const EndProcesses& order : out.ends) host.ends.push_back(order.cause);
   for (const auto& [request, body] : out.requests) Serve(host, request, body);
   for (const RequestId request : out.withdrawals) Withdraw(host, request);

@@ -28,6 +28,7 @@ class JobRig {
     Scheduler scheduler;
     absl::Duration clock_error;
     std::vector<std::string> messages;
+    std::vector<std::string> traces;
     std::vector<EndProcesses::Cause> ends;
   };
   struct Run {

@@ -1,8 +1,10 @@
 #include "engine/jobs/scheduler.h"
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -62,6 +64,26 @@ class SchedulerTest : public testing::Test, protected JobRig {
                        run.order.attempt, " ", run.host->name));
     }
     return attempts;
+  }
+  // "FIRST/ATTEMPT xCOUNT REASON" of each stored drop.
+  std::vector<std::string> Drops() {
+    std::vector<std::string> drops;
+    for (const JobDrop& drop : Status().drops) {
+      drops.push_back(
+          absl::StrCat(absl::ToInt64Seconds(drop.first - AtSecond(0)), "/",
+                       drop.attempt, " x", drop.count, " ", drop.reason));
+    }
+    return drops;
+  }
+  // Calls `act` once, when a host is about to write the value of `key`.
+  void AtWriteOf(const std::string& key, const std::function<void()>& act) {
+    fault = [key, act, is_done = false](const Request& request) mutable {
+      const auto* const write = std::get_if<SetValueRequest>(&request);
+      if (write != nullptr && write->key == key &&
+          !std::exchange(is_done, true))
+        act();
+      return std::nullopt;
+    };
   }
   static auto Are(auto... items) { return testing::ElementsAre(items...); }
   static auto Says(const char* words) {
@@ -180,7 +202,7 @@ TEST_F(SchedulerTest, ARunnerThatCannotStartARunGivesUpTheLock) {
   Host& first = Add();
   Add();
   RunUntil(60);
-  first.scheduler.OnRunEnded(TimeAt(first), "job", 126, /*could_start=*/false);
+  first.scheduler.OnRunEnded(TimeAt(first), "job", 126, RunEnd::kNotStarted);
   first.scheduler.OnLockUnused(TimeAt(first), "job");
   RunUntil(61);
   EXPECT_EQ(HolderOf("cron/job"), "host2");
@@ -269,6 +291,7 @@ TEST_F(SchedulerTest, ARetiredJobRunsNothingAndMakesUpForNothing) {
   const Host& host = Add({.missed = MissedTicks::kRunAll});
   RunUntil(130);
   EXPECT_THAT(host.messages, Says("retired"));
+  EXPECT_THAT(Drops(), Are("60/1 x2 retired"));
   ChangeStatus([](JobStatus& status) { status = {}; });
   RunUntil(190);
   EXPECT_THAT(Ticks(), Are(180));
@@ -322,6 +345,7 @@ TEST_F(SchedulerTest, ALaterTickReplacesARetry) {
   Add({.retries = 1, .retry_delay = absl::Seconds(90)});
   RunUntil(170);
   EXPECT_THAT(Attempts(), Are("60/1 host1", "120/1 host1"));
+  EXPECT_THAT(Drops(), Are("60/2 x1 replaced"));
 }
 
 TEST_F(SchedulerTest, TicksWaitForRetriesIfEachMatters) {
@@ -445,12 +469,145 @@ TEST_F(SchedulerTest, AReloadEndsNoRunAndStartsNoneBesideIt) {
   EXPECT_TRUE(host.ends.empty());
   EndRun(runs.back(), 0);
   RunUntil(86);
-  EXPECT_THAT(Ticks(), Are(60, 85));
+  EXPECT_THAT(Ticks(), Are(60, 80));
   host.scheduler.Configure(TimeAt(host), {});
   EndRun(runs.back(), 0);
   RunUntil(100);
   EXPECT_FALSE(host.scheduler.has_job("job"));
   EXPECT_EQ(HolderOf("cron/job"), "");
+}
+
+TEST_F(SchedulerTest, ARunThatItsRunnerInterruptsIsNotRetried) {
+  exit_code.reset();
+  Host& host = Add({.retries = 1});
+  RunUntil(61);
+  host.scheduler.OnRunEnded(TimeAt(host), "job", 143, RunEnd::kInterrupted);
+  RunUntil(121);
+  Stop(host);
+  EndRun(runs.back(), 143);
+  Add({.retries = 1});
+  RunUntil(170);
+  EXPECT_THAT(Attempts(), Are("60/1 host1", "120/1 host1"));
+}
+
+TEST_F(SchedulerTest, ANewTimeLimitAppliesFromTheNextRun) {
+  exit_code.reset();
+  Host& host = Add();
+  RunUntil(70);
+  host.scheduler.Configure(TimeAt(host),
+                           {Job({.time_limit = absl::Seconds(5)})});
+  RunUntil(100);
+  EXPECT_TRUE(host.ends.empty());
+  EndRun(runs.back(), 0);
+  RunUntil(126);
+  EXPECT_THAT(host.ends, Are(kTimeLimit));
+}
+
+TEST_F(SchedulerTest, ARollingEditRunsEachSharedTickOnce) {
+  for (const char* const schedule : {"@every 20s", "@every 20s", "@every 10s"})
+    Add({.spreads_over_hosts = true}, schedule);
+  RunUntil(600);
+  for (int64_t tick = 20; tick <= 600; tick += 20)
+    EXPECT_THAT(Ticks(), testing::Contains(tick).Times(1));
+}
+
+TEST_F(SchedulerTest, OnlySharedTicksFromBeforeAnEditAreMadeUpFor) {
+  Stop(Add({}, "@every 20s"));
+  RunUntil(155);
+  Add({.missed = MissedTicks::kRunAll}, "@every 30s");
+  RunUntil(180);
+  EXPECT_THAT(Ticks(), Are(60, 120, 180));
+  EXPECT_THAT(Drops(),
+              Are("140/1 x1 changed", "80/1 x2 changed", "20/1 x2 changed"));
+}
+
+TEST_F(SchedulerTest, AnEditOfTheZoneKeepsASharedTick) {
+  Stop(AddHost(
+      {{"job",
+        CronSchedule::Parse("* * * * *", absl::FixedTimeZone(3600)).value()}}));
+  RunUntil(61);
+  Add({}, "* * * * *");
+  EXPECT_THAT(Ticks(), Are(60));
+}
+
+TEST_F(SchedulerTest, AnEditKeepsADelayedTickAndARetry) {
+  exit_code = 1;
+  const JobPolicy policy = {.retries = 1, .spread = absl::Hours(1)};
+  Host& host = Add(policy, "@hourly");
+  RunUntil(3601);
+  host.scheduler.Configure(TimeAt(host), {Job(policy, "0,30 * * * *")});
+  RunUntil(3620 + absl::ToDoubleSeconds(Job(policy).delay()));
+  EXPECT_THAT(Attempts(), Are("3600/1 host1", "3600/2 host1"));
+}
+
+// --- Traces ------------------------------------------------------------------
+
+TEST_F(SchedulerTest, TicksDuringARunAreDroppedWithTheirReason) {
+  exit_code.reset();
+  const Host& host = Add({}, "* * * * *");
+  RunUntil(250);
+  EndRun(runs.back(), 0);
+  RunUntil(251);
+  EXPECT_THAT(Drops(), Are("120/1 x2 overlap"));
+  using testing::HasSubstr;
+  EXPECT_THAT(
+      host.traces,
+      Are(HasSubstr("started on host1"), HasSubstr("succeeded after 3m10s"),
+          HasSubstr("had not ended"), HasSubstr("started")));
+}
+
+TEST_F(SchedulerTest, SkippedTicksAreCountedOnce) {
+  for (const double second : {1, 7300, 7400}) {
+    RunUntil(second);
+    Stop(Add({.missed = MissedTicks::kSkip}, "@hourly"));
+  }
+  EXPECT_THAT(Drops(), Are("3600/1 x2 missed"));
+  EXPECT_EQ(Status().dropped, 2U);
+}
+
+TEST_F(SchedulerTest, ATickThatIsRecordedDuringAStopIsReported) {
+  Host& host = Add();
+  Add();
+  AtWriteOf("cron/job",
+            [&] { host.scheduler.Stop(TimeAt(host), absl::ZeroDuration()); });
+  RunUntil(70);
+  EXPECT_THAT(Drops(), Are("60/1 x1 stopped"));
+}
+
+TEST_F(SchedulerTest, ARetryThatIsClaimedDuringAStopGoesToTheSuccessor) {
+  exit_code = 1;
+  Host& host = Add({.retries = 1});
+  RunUntil(65);
+  AtWriteOf("cron/job#status",
+            [&] { host.scheduler.Stop(TimeAt(host), absl::ZeroDuration()); });
+  RunUntil(75);
+  Add({.retries = 1});
+  EXPECT_THAT(Attempts(), Are("60/1 host1", "60/2 host2"));
+}
+
+TEST_F(SchedulerTest, ASuccessorReportsATickThatWasOnlyRecorded) {
+  Add();
+  Add();
+  Fail<SetValueRequest>("cron/job", {Outcome::kUnknown, /*takes_effect=*/true});
+  RunUntil(80);
+  EXPECT_THAT(Drops(), Are("60/1 x1 unreported"));
+}
+
+TEST_F(SchedulerTest, AStandbyIsInTheStatusWhileItsCommandDiffers) {
+  JobOptions job = Job();
+  job.command = 1;
+  JobOptions other = job;
+  other.command = 2;
+  AddHost({job});
+  Host& standby = AddHost({other});
+  AddHost({job});
+  RunUntil(121);
+  EXPECT_THAT(standby.messages, Says("another command"));
+  EXPECT_EQ(Status().conflict.value().host, "host2");
+  standby.scheduler.Configure(TimeAt(standby), {job});
+  RunUntil(125);
+  EXPECT_FALSE(Status().conflict.has_value());
+  EXPECT_EQ(HolderOf("cron/job#status"), "");
 }
 
 // --- Spreading ---------------------------------------------------------------

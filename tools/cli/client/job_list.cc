@@ -123,6 +123,16 @@ Json RunToJson(const JobRun* run, bool has_ended) {
   return body;
 }
 
+Json DropToJson(const JobDrop& drop) {
+  Json body = Json::object();
+  body["first_tick"] = TimeToJson(drop.first);
+  body["last_tick"] = TimeToJson(drop.last);
+  body["count"] = drop.count;
+  body["attempt"] = drop.attempt;
+  AddText(body, "reason", drop.reason);
+  return body;
+}
+
 }  // namespace
 
 absl::StatusOr<JobList> ReadJobs(LocalClient& client, const JobQuery& query,
@@ -185,6 +195,11 @@ Json JobToJson(const JobView& job) {
   body["last_success"] = TimeToJson(status.last_success);
   body["runs"] = status.runs;
   body["failures"] = status.failures;
+  body["dropped"] = status.dropped;
+  Json& drops = body["drops"] = Json::array();
+  for (const JobDrop& drop : status.drops) drops.push_back(DropToJson(drop));
+  AddText(body, "conflicting_host",
+          status.conflict.has_value() ? status.conflict->host : "");
   body["triggered_at"] = TimeToJson(status.triggered_at);
   body["retired_at"] = TimeToJson(status.retired_at);
   return body;

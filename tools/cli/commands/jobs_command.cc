@@ -65,7 +65,16 @@ std::vector<std::string> RowOf(const JobView& job) {
 // The latest first.
 std::string HistoryOf(const JobView& job) {
   Table table({"TICK", "ATTEMPT", "START", "HOST", "DURATION", "EXIT"});
-  const auto add = [&table](const JobRun& run, std::vector<std::string> cells) {
+  auto drop = job.status.drops.begin();
+  const auto add_drops_from = [&](absl::Time tick) {
+    for (; drop != job.status.drops.end() && drop->first >= tick; ++drop) {
+      table.Add(
+          {TimeInWords(drop->first), absl::StrCat(drop->attempt), "-", "-", "-",
+           absl::StrCat("dropped ", drop->count, ": ", Escape(drop->reason))});
+    }
+  };
+  const auto add = [&](const JobRun& run, std::vector<std::string> cells) {
+    add_drops_from(run.tick);
     cells.insert(cells.begin(),
                  {run.is_triggered ? "triggered" : TimeInWords(run.tick),
                   absl::StrCat(run.attempt)});
@@ -74,6 +83,7 @@ std::string HistoryOf(const JobView& job) {
   const JobStatus& status = job.status;
   if (status.current.has_value()) add(*status.current, CellsOfCurrent(job));
   for (const JobRun& run : status.history) add(run, CellsOf(run));
+  add_drops_from(absl::InfinitePast());
   return absl::StrCat(table.ToString(),
                       status.retry.has_value()
                           ? absl::StrCat("a retry is due at ",
@@ -89,9 +99,17 @@ ExitCode PrintJobs(const ClientOptions& options, const JobList& list) {
   }
   Table table({"JOB", "STATE", "SCHEDULE", "ZONE", "NEXT TICK", "LAST START",
                "HOST", "DURATION", "EXIT"});
-  for (const JobView& job : list.jobs) table.Add(RowOf(job));
+  std::string conflicts;
+  for (const JobView& job : list.jobs) {
+    table.Add(RowOf(job));
+    if (!job.status.conflict.has_value()) continue;
+    absl::StrAppend(
+        &conflicts, "warning: ", Escape(job.name), " has a standby on ",
+        Escape(job.status.conflict->host),
+        " with another command; make them equal, or rename one of the jobs\n");
+  }
   if (list.more) Complain("more jobs are not shown; list one by its name");
-  return Finish(WriteOutput(table.ToString()));
+  return Finish(WriteOutput(table.ToString() + conflicts));
 }
 
 // Why the order cannot be carried out; empty if it can.

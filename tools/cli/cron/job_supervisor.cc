@@ -177,7 +177,9 @@ void JobSupervisor::TakeRunEvents() {
   for (const auto& [job, result] : events.results) {
     // Another host is to have the job.
     if (!result.has_executed && !is_crontab()) Exit(result.exit_code);
-    scheduler_.OnRunEnded(Now(), job, result.exit_code, result.has_process);
+    scheduler_.OnRunEnded(
+        Now(), job, result.exit_code,
+        result.has_process ? RunEnd::kFinished : RunEnd::kNotStarted);
   }
   for (const std::string& job : events.unused_locks)
     scheduler_.OnLockUnused(Now(), job);
