@@ -18,7 +18,7 @@
 #include "io/os/file_bytes.h"
 #include "io/os/forked_child.h"
 #include "tools/base/child_process.h"
-#include "tools/cli/run/dead_man_switch.h"
+#include "tools/cli/run/job_enclosure.h"
 #include "tools/cli/run/watchdog.h"
 
 namespace cachalot::tools {
@@ -244,11 +244,8 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
   // No terminal can stop the run, and no signal for a group reaches this
   // process.
   setsid();
-  sigset_t all;
-  sigfillset(&all);
-  sigprocmask(SIG_SETMASK, &all, nullptr);
+  BlockAllSignals();
   prctl(PR_SET_PDEATHSIG, SIGCHLD);
-  prctl(PR_SET_NAME, "cachalot-watch");
   if (const std::optional<ProcEntry> self = ProcEntry::Self())
     memory_->proc_pid = self->pid();
   JobState& state = memory_->job;
@@ -260,34 +257,19 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
     return 0;
   }
   ProcessTree tree;
-  const JobCgroup cgroup(surroundings.cgroup, CgroupName());
-  DeadManSwitch dead_man_switch;
-  absl::StatusOr<ForkedChild> command = SystemError("pipe", errno);
-  if (dead_man_switch.is_open()) {
-    command = ForkedChild::Start([&] {
-      state.command = getpid();
-      setpgid(0, 0);
-      cgroup.Enter();
-      dead_man_switch.Arm(getpid());
-      dead_man_switch.Close();
-      return BecomeCommand(surroundings);
-    });
-  }
-  if (!command.ok()) {
-    cgroup.Remove();
+  JobEnclosure enclosure(surroundings.cgroup, CgroupName());
+  if (!enclosure.Start(state, [&] { return BecomeCommand(surroundings); })) {
+    enclosure.cgroup().Remove();
     memory_->lacks_process = state.is_finished = true;
     return 0;
   }
-  command->Detach();  // the Watchdog reaps every process of the run
-  setpgid(command->pid(), command->pid());  // whichever of the two is first
-  state.command = command->pid();
 
   StreamThread streams;
   Watchdog watchdog({.on_lost = command_->on_lost,
                      .grace = command_->grace,
                      .key = kCronPrefix + run_.job,
                      .announces_leftovers = false,
-                     .cgroup = &cgroup},
+                     .cgroup = &enclosure.cgroup()},
                     &state, std::move(tree), &lock, &streams);
   std::optional<ProcessId> parent = ProcessId::From(supervisor);
   while (true) {
@@ -308,7 +290,7 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
     if (parent.has_value()) parent->Signal(SIGCHLD);
     watchdog.Wait({ForInput(surroundings.signal_fd)});
   }
-  dead_man_switch.Disarm();
+  enclosure.Disarm();
   _exit(0);
 }
 

@@ -64,6 +64,12 @@ FileDescriptor OpenSignals(absl::Span<const int> signals) {
   return fd;
 }
 
+void BlockAllSignals() {
+  sigset_t all;
+  sigfillset(&all);
+  sigprocmask(SIG_SETMASK, &all, nullptr);
+}
+
 void WarnOfWeakness() {
   const std::string weakness = ProcessTree::FindWeakness();
   if (weakness.empty()) return;

@@ -32,6 +32,8 @@ struct SignalState {
 // process in the background.
 FileDescriptor OpenSignals(absl::Span<const int> signals);
 
+void BlockAllSignals();
+
 // Prints a warning if processes of a job could escape on this system.
 void WarnOfWeakness();
 

@@ -36,7 +36,7 @@
 #include "tools/base/interrupt.h"
 #include "tools/cli/client/command_lock.h"
 #include "tools/cli/client/command_session.h"
-#include "tools/cli/run/dead_man_switch.h"
+#include "tools/cli/run/job_enclosure.h"
 #include "tools/cli/run/job_process.h"
 #include "tools/cli/run/process_tree.h"
 
@@ -106,7 +106,7 @@ class Command {
         secret_(secret),
         signals_(signals) {}
   ~Command() {
-    if (pid_ <= 0) cgroup_.Remove();
+    if (pid_ <= 0) enclosure_.cgroup().Remove();
     if (state_ != nullptr) munmap(state_, sizeof(JobState));
   }
 
@@ -135,9 +135,8 @@ class Command {
   const Terminal terminal_;
   const bool starts_in_foreground_ = terminal_.IsForCommand();
   const ProcessTree descendants_;
-  const JobCgroup cgroup_{JobCgroup::FindDelegated(),
+  JobEnclosure enclosure_{JobCgroup::FindDelegated(),
                           "cachalot-job." + grant_.token.ToString()};
-  DeadManSwitch dead_man_switch_;
   std::optional<BeliefInstant> limit_;
   JobState* state_ = nullptr;  // in shared memory
   FileDescriptor signal_fd_;
@@ -151,7 +150,7 @@ class Command {
 
 absl::Status Command::Start() {
   int ends[2];
-  if (!dead_man_switch_.is_open() || pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) {
+  if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) {
     return SystemError("pipe", errno);
   }
   doorbell_ = FileDescriptor(ends[0]);
@@ -189,22 +188,14 @@ absl::Status Command::Start() {
 void Command::BecomeWatchdog(FileDescriptor doorbell) {
   // No signal for the job's group, or for that of `run`, reaches this process.
   setpgid(0, 0);
-  sigset_t all;
-  sigfillset(&all);
-  sigprocmask(SIG_SETMASK, &all, nullptr);
+  BlockAllSignals();
   doorbell_.Close();
   ProcessTree job;
-  absl::StatusOr<ForkedChild> command = ForkedChild::Start([&]() -> int {
-    state_->command = getpid();
-    setpgid(0, 0);
+  const bool has_started = enclosure_.Start(*state_, [&]() -> int {
     doorbell.Close();
     BecomeCommand();
   });
-  if (!command.ok()) _exit(1);
-  command->Detach();  // the Watchdog reaps every process of the job
-  setpgid(command->pid(), command->pid());  // whichever of the two is first
-  state_->command = command->pid();
-  prctl(PR_SET_NAME, "cachalot-watch");
+  if (!has_started) _exit(1);
   streams_.Post([] {
     RedirectToNull(STDIN_FILENO);
     RedirectToNull(STDOUT_FILENO);
@@ -232,14 +223,11 @@ void Command::BecomeWatchdog(FileDescriptor doorbell) {
     watchdog.Wait({ForInput(signal_fd_.get()),
                    {.fd = doorbell.get(), .events = 0, .revents = 0}});
   }
-  dead_man_switch_.Disarm();
+  enclosure_.Disarm();
   _exit(0);
 }
 
 void Command::BecomeCommand() {
-  cgroup_.Enter();
-  dead_man_switch_.Arm(getpid());
-  dead_man_switch_.Close();
   if (starts_in_foreground_) terminal_.GiveTo(getpid());
   PrepareJob(lock_.session(), arguments_.lock.key, grant_.token, secret_);
   signals_.Restore();
@@ -254,7 +242,7 @@ Watchdog::Options Command::WatchdogOptions() const {
           .limit = limit_,
           .key = arguments_.lock.key,
           .is_lost_if_killed = arguments_.lock.delay > absl::ZeroDuration(),
-          .cgroup = &cgroup_};
+          .cgroup = &enclosure_.cgroup()};
 }
 
 int Command::AwaitEnd() {
@@ -275,7 +263,7 @@ int Command::AwaitEnd() {
     }
   }
   if (state_->is_finished) {
-    dead_man_switch_.Disarm();
+    enclosure_.Disarm();
     if (watchdog_.has_value()) watchdog_->Wait();
   } else if (watchdog_.has_value()) {
     watchdog_->Detach();  // it guards the remaining processes
