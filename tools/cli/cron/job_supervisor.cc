@@ -174,12 +174,11 @@ void JobSupervisor::TakeRunEvents() {
   // A lock is not unused if a run is about to start under it.
   while (CarryOut()) session_->Write(session_->ReadClock().fast);
   const RunTable::Events events = runs_->Turn();
+  for (const auto& [job, text] : events.messages) Report({job, text});
   for (const auto& [job, result] : events.results) {
+    scheduler_.OnRunEnded(Now(), job, result.exit_code, result.end);
     // Another host is to have the job.
     if (!result.has_executed && !is_crontab()) Exit(result.exit_code);
-    scheduler_.OnRunEnded(
-        Now(), job, result.exit_code,
-        result.has_process ? RunEnd::kFinished : RunEnd::kNotStarted);
   }
   for (const std::string& job : events.unused_locks)
     scheduler_.OnLockUnused(Now(), job);

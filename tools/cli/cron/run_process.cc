@@ -100,12 +100,10 @@ class SupervisorsLock : public WatchedLock {
   std::optional<LockEnd> revocation_;
 };
 
-void ForwardSignals(RunMemory& memory) {
+void ForwardSignals(RunMemory& memory, Watchdog& watchdog) {
   const uint64_t signals = memory.signals.exchange(0);
-  const std::optional<ProcessId> command = memory.job.LiveCommand();
-  if (signals == 0 || !command.has_value()) return;
   for (int signal = 1; signal < 64; ++signal) {
-    if (((signals >> signal) & 1) != 0) command->SignalGroup(signal);
+    if (((signals >> signal) & 1) != 0) watchdog.Forward(signal);
   }
 }
 
@@ -129,7 +127,7 @@ void EnterCrontabJob(const JobCommand& command) {
 
 const RunProcess::Result RunProcess::kNoProcess = {
     .exit_code = static_cast<int>(ExitCode::kNotExecutable),
-    .has_process = false};
+    .end = RunEnd::kNotStarted};
 
 std::unique_ptr<RunProcess> RunProcess::Create(
     StartRun run, std::shared_ptr<const JobCommand> command, uint64_t number) {
@@ -200,24 +198,35 @@ void RunProcess::Start(const Surroundings& surroundings) {
 
 void RunProcess::NoteReaped() { watchdog_.reset(); }
 
+void RunProcess::KillCgroup(const Surroundings& surroundings) const {
+  JobCgroup(surroundings.cgroup, CgroupName()).Kill();
+}
+
 void RunProcess::NoteProcessesGone(const Surroundings& surroundings) {
   JobState& job = memory_->job;
-  if (!job.has_command_ended) job.wait_status = SIGKILL;
+  if (!job.has_command_ended) {
+    job.wait_status = SIGKILL;
+    job.is_interrupted = true;
+  }
   job.is_finished = true;
-  if (!surroundings.cgroup.empty())
-    rmdir(absl::StrCat(surroundings.cgroup, "/", CgroupName()).c_str());
+  JobCgroup(surroundings.cgroup, CgroupName()).Remove();
 }
 
 std::optional<RunProcess::Result> RunProcess::TakeResult() {
   const JobState& job = memory_->job;
-  if ((!job.is_finished && !job.has_command_ended) ||
+  if ((!job.is_finished && !job.has_only_leftovers) ||
       std::exchange(is_result_taken_, true)) {
     return std::nullopt;
   }
   if (memory_->was_too_late) return Result{JobRun::kInterrupted};
   if (memory_->lacks_process) return kNoProcess;
-  return Result{.exit_code = ExitStatus::FromWaitStatus(job.wait_status).value,
-                .has_executed = !memory_->cannot_execute};
+  return Result{
+      .exit_code = job.is_timed_out
+                       ? JobRun::kTimedOut
+                       : ExitStatus::FromWaitStatus(job.wait_status).value,
+      .end = job.is_lost || job.is_interrupted ? RunEnd::kInterrupted
+                                               : RunEnd::kFinished,
+      .has_executed = !memory_->cannot_execute};
 }
 
 bool RunProcess::is_finished() const { return memory_->job.is_finished; }
@@ -267,6 +276,7 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
   StreamThread streams;
   Watchdog watchdog({.on_lost = command_->on_lost,
                      .grace = command_->grace,
+                     .limit = Watchdog::LimitAfter(run_.time_limit),
                      .key = kCronPrefix + run_.job,
                      .announces_leftovers = false,
                      .cgroup = &enclosure.cgroup()},
@@ -283,7 +293,7 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
         memory_->must_end = true;
       }
     }
-    ForwardSignals(*memory_);
+    ForwardSignals(*memory_, watchdog);
     if (memory_->must_end.exchange(false)) watchdog.End();
     watchdog.Turn();
     if (state.is_finished) break;

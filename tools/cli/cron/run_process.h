@@ -35,7 +35,7 @@ class RunProcess {
   // How the command has ended.
   struct Result {
     int exit_code = 0;
-    bool has_process = true;   // false: this host could not create one
+    RunEnd end = RunEnd::kFinished;
     bool has_executed = true;  // false: the program could not be executed
   };
 
@@ -50,7 +50,7 @@ class RunProcess {
 
   // These may precede Start().
   void NoteLease(const LeaseNotice& notice, HolderSession& session);
-  void Signal(int signal);  // for the command's process group
+  void Signal(int signal);  // see Watchdog::Forward()
   void End();               // SIGTERM for all processes, and later SIGKILL
   // The watchdog goes on when its parent has exited, and is woken no more.
   void Detach();
@@ -60,9 +60,11 @@ class RunProcess {
   // The watchdog has been reaped. Unless is_finished(), it has died, and the
   // supervisor must end the run's processes.
   void NoteReaped();
+  void KillCgroup(const Surroundings& surroundings) const;
   void NoteProcessesGone(const Surroundings& surroundings);
 
-  // Once, when the command has ended.
+  // Once, when the command has ended, and with it all processes that have been
+  // signalled.
   std::optional<Result> TakeResult();
   bool has_command() const { return !is_result_taken_; }
   // No process is left.

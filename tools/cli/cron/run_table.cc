@@ -127,7 +127,12 @@ void RunTable::ReapChildren() {
     watchdogs_.erase(found);
     run.process->NoteReaped();
     run.is_orphaned = !run.process->is_finished();
-    has_orphans_ |= run.is_orphaned;
+    if (!run.is_orphaned) continue;
+    has_orphans_ = true;
+    run.process->KillCgroup(surroundings_);
+    events_.messages.emplace_back(
+        run.process->run().job,
+        "the watchdog of a run has died; killing the run");
   }
 }
 

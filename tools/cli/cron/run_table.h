@@ -26,6 +26,7 @@ class RunTable {
   struct Events {
     std::vector<std::pair<std::string, RunProcess::Result>> results;  // by job
     std::set<std::string> unused_locks;
+    std::vector<std::pair<std::string, std::string>> messages;  // by job
     bool has_lost_lock = false;  // a run was ended for that
   };
 

@@ -5,7 +5,10 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <filesystem>
 #include <fstream>
+#include <system_error>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -17,10 +20,24 @@ void WriteDigit(const FileDescriptor& file, char digit) {
   if (file.is_open()) static_cast<void>(write(file.get(), &digit, 1) < 0);
 }
 
-bool IsDelegated(const std::string& path) {
+// Only the system manager sets the mark, so a user's unit has it on the
+// ancestor user@.service.
+bool IsDelegated(const std::filesystem::path& path) {
   char value = 0;
-  return getxattr(path.c_str(), "user.delegate", &value, 1) == 1 &&
-         value == '1';
+  if (getxattr(path.c_str(), "user.delegate", &value, 1) == 1 && value == '1')
+    return true;
+  return path.has_relative_path() && IsDelegated(path.parent_path());
+}
+
+// A nested `run` that was killed has left its own.
+void RemoveCgroup(const std::filesystem::path& path) {
+  if (rmdir(path.c_str()) == 0) return;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(path, error), end;
+       !error && entry != end; entry.increment(error)) {
+    if (entry->is_directory(error)) RemoveCgroup(entry->path());
+  }
+  rmdir(path.c_str());
 }
 
 }  // namespace
@@ -41,7 +58,8 @@ std::string JobCgroup::FindDelegated() {
 
 JobCgroup::JobCgroup(const std::string& parent, const std::string& name) {
   const std::string path = absl::StrCat(parent, "/", name);
-  if (parent.empty() || mkdir(path.c_str(), 0755) != 0) return;
+  if (parent.empty() || (mkdir(path.c_str(), 0755) != 0 && errno != EEXIST))
+    return;
   path_ = path;
   const auto open_file = [this](const char* file) {
     return FileDescriptor(
@@ -65,7 +83,7 @@ void JobCgroup::Kill() const {
 }
 
 void JobCgroup::Remove() const {
-  if (!path_.empty()) rmdir(path_.c_str());
+  if (!path_.empty()) RemoveCgroup(path_);
 }
 
 }  // namespace cachalot::tools

@@ -13,11 +13,12 @@ namespace cachalot::tools {
 class JobCgroup {
  public:
   // The directory of this process's cgroup, if a service manager has delegated
-  // it (`Delegate=` in systemd.resource-control(5)); otherwise empty.
+  // it or an ancestor (`Delegate=` in systemd.resource-control(5)); otherwise
+  // empty.
   static std::string FindDelegated();
 
-  // Creates `name` below `parent`. It is not open if `parent` is empty, or
-  // the kernel is older than 5.14.
+  // Opens `name` below `parent`, and creates it if necessary. It is not open if
+  // `parent` is empty, or the kernel is older than 5.14.
   JobCgroup(const std::string& parent, const std::string& name);
 
   bool is_open() const { return kill_.is_open(); }

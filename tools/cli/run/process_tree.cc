@@ -3,6 +3,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <cstddef>
@@ -14,9 +15,10 @@
 namespace cachalot::tools {
 namespace {
 
-bool HasChildren() {
+bool HasChildren(idtype_t kind = P_ALL, pid_t id = 0) {
   siginfo_t ignored;
-  return waitid(P_ALL, 0, &ignored, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0;
+  return waitid(kind, static_cast<id_t>(id), &ignored,
+                WEXITED | WNOHANG | WNOWAIT | __WALL) == 0;
 }
 
 }  // namespace
@@ -44,6 +46,19 @@ std::string ProcessTree::FindWeakness() {
 bool ProcessTree::IsEmpty() const {
   return outsiders_.empty() && spared_.empty() ? !HasChildren()
                                                : Descendants().empty();
+}
+
+std::set<pid_t> ProcessTree::GroupsOfChildren(pid_t known) const {
+  std::set<pid_t> groups;
+  if (HasChildren(P_PGID, known)) groups.insert(known);
+  // Children come first.
+  Descendants([&groups](ProcEntry& process) {
+    if (process.parent() != getpid()) return false;
+    if (getsid(process.pid()) == getsid(0)) groups.insert(process.group());
+    return true;
+  });
+  groups.erase(getpgrp());
+  return groups;
 }
 
 void ProcessTree::Survey(absl::FunctionRef<bool(size_t)> is_late) {

@@ -37,6 +37,9 @@ class ProcessTree {
 
   // A child that has not been reaped still counts.
   bool IsEmpty() const;
+  // The other process groups of this session in which this process has a child.
+  // `known` is found even without /proc.
+  std::set<pid_t> GroupsOfChildren(pid_t known) const;
   // Lists the processes, so that Kill() can stop them at once: while they run,
   // they compete with this process for the processor. `is_late` gets the number
   // found so far, and ends the search by returning true.

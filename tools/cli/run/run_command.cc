@@ -165,11 +165,7 @@ absl::Status Command::Start() {
     return absl::UnavailableError("the lease expired before it could start");
   }
   signal_fd_ = OpenSignals(kForwarded);
-  if (arguments_.time_limit > absl::ZeroDuration()) {
-    // More could overflow.
-    limit_ = BeliefInstant::Now() +
-             std::min(arguments_.time_limit, absl::Hours(1'000'000));
-  }
+  limit_ = Watchdog::LimitAfter(arguments_.time_limit);
 
   absl::StatusOr<ForkedChild> watchdog = ForkedChild::Start(
       [&]() -> int { BecomeWatchdog(std::move(write_end)); });

@@ -58,6 +58,12 @@ bool HasPassed(const std::optional<BeliefInstant>& instant) {
 
 }  // namespace
 
+std::optional<BeliefInstant> Watchdog::LimitAfter(absl::Duration time_limit) {
+  if (time_limit <= absl::ZeroDuration()) return std::nullopt;
+  // More could overflow.
+  return BeliefInstant::Now() + std::min(time_limit, absl::Hours(1'000'000));
+}
+
 Watchdog::Watchdog(Options options, JobState* state, ProcessTree job,
                    WatchedLock* lock, StreamThread* streams)
     : options_(std::move(options)),
@@ -82,9 +88,10 @@ void Watchdog::Turn() {
     Guard();
   }
   if (HasPassed(options_.limit)) EndAtLimit();
-  if (state_->has_command_ended) {
-    if (state_->is_disarmed && !state_->is_timed_out) return Finish();
+  if (state_->has_command_ended && (state_->is_lost || !FollowInterruption())) {
+    if (state_->is_disarmed && !state_->has_terminated) return Finish();
     HandleLeftovers();
+    if (!state_->has_terminated) state_->has_only_leftovers = true;
   }
   if (had_killed || HasPassed(kill_at_)) Kill();
   if (HasPassed(over_at_) && !state_->is_over) {
@@ -149,6 +156,8 @@ void Watchdog::Reap() {
       state_->stop_signal = WSTOPSIG(status);
     } else {
       state_->wait_status = status;
+      if (WIFSIGNALED(status) && WTERMSIG(status) == forwarded_)
+        state_->is_interrupted = true;
       state_->has_command_ended = true;
     }
   }
@@ -219,6 +228,29 @@ void Watchdog::End() {
   options_.leftovers = Leftovers::kEnd;
   Terminate();
   KillAfter(options_.grace);
+}
+
+void Watchdog::Forward(int signal) {
+  if (state_->has_only_leftovers) return;
+  const std::optional<ProcessId> command = state_->LiveCommand();
+  if (command.has_value()) command->SignalGroup(signal);
+  if (signal == SIGCONT || signal == SIGWINCH) return;
+  forwarded_ = signal;
+  signalled_.clear();
+  if (command.has_value()) signalled_.insert(command->number());
+  if (signal != SIGUSR1 && signal != SIGUSR2) state_->is_interrupted = true;
+}
+
+bool Watchdog::FollowInterruption() {
+  if (!state_->is_interrupted) return false;
+  const std::set<pid_t> groups = job_.GroupsOfChildren(state_->command);
+  for (const pid_t number : groups) {
+    const std::optional<ProcessId> group = ProcessId::From(number);
+    if (!group.has_value() || !signalled_.insert(number).second) continue;
+    group->SignalGroup(forwarded_);
+    group->SignalGroup(SIGCONT);
+  }
+  return !groups.empty();
 }
 
 void Watchdog::HandleLeftovers() {

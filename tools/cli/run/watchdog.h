@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -61,6 +62,12 @@ struct JobState {
   std::atomic<int> stop_signal = 0;
   std::atomic<bool> has_command_ended = false;
   std::atomic<int> wait_status = 0;
+  // The command has ended, and the watchdog awaits the end of no other process:
+  // those that remain are leftovers.
+  std::atomic<bool> has_only_leftovers = false;
+  // A signal of Watchdog::Forward() has told the job to end, or has killed the
+  // command.
+  std::atomic<bool> is_interrupted = false;
 
   // The lock was lost, or the job was signalled because it was about to be.
   std::atomic<bool> is_lost = false;
@@ -96,6 +103,9 @@ class Watchdog {
     const JobCgroup* cgroup = nullptr;  // not owned
   };
 
+  // Nothing if `time_limit` is zero.
+  static std::optional<BeliefInstant> LimitAfter(absl::Duration time_limit);
+
   // The pointers are not owned.
   Watchdog(Options options, JobState* state, ProcessTree job, WatchedLock* lock,
            StreamThread* streams);
@@ -109,11 +119,17 @@ class Watchdog {
   void KillCommand();
   // SIGTERM for all processes, and SIGKILL when the grace is over.
   void End();
+  // Passes a signal on to the command's group. The command may be a shell that
+  // dies of it at once, so after an interruption the processes that it leaves
+  // in this session are awaited, and each of their groups gets the signal.
+  void Forward(int signal);
 
  private:
   void Reap();
   void Guard();
   void EndAtLimit();
+  // Returns whether any interrupted process remains.
+  bool FollowInterruption();
   void HandleLeftovers();
   void Terminate();
   void KillAfter(absl::Duration grace);
@@ -137,6 +153,8 @@ class Watchdog {
   StreamThread* const streams_;
   const FileDescriptor timer_;
   bool is_in_danger_ = false;  // UntilDanger() has passed
+  int forwarded_ = 0;          // the last signal of Forward()
+  std::set<pid_t> signalled_;  // the groups that have got it
   std::optional<BeliefInstant> kill_at_;
   // When `run` stops waiting for the remaining processes.
   std::optional<BeliefInstant> over_at_;
