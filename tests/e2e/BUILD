@@ -196,6 +196,32 @@ sh_test(
 )
 
 sh_test(
+    name = "system_crontab_test",
+    srcs = ["system_crontab_test.py"],
+    data = [
+        "crontab_test.py",
+        "//tests/released:survey.py",
+        "//tests/runner:needs",
+        "//tools:cachalot",
+    ],
+    tags = ["no-sandbox"],  # which has only one user
+)
+
+sh_test(
+    name = "debian_cron_test",
+    srcs = ["debian_cron_test.py"],
+    data = [
+        "//tests/released:survey.py",
+        "//tools:cachalot",
+        "//tools/docs",
+    ],
+    tags = [
+        "manual",
+        "no-sandbox",
+    ],
+)
+
+sh_test(
     name = "operations_test",
     srcs = ["operations_test.py"],
     data = [

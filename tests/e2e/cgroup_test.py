@@ -10,7 +10,7 @@ import unittest
 
 sys.path.insert(0, os.getcwd())
 
-from tests.e2e.job_test import JobTest  # noqa: E402
+from tests.e2e.job_test import JobTest, only_child_of  # noqa: E402
 from tests.released.survey import PATIENCE_S  # noqa: E402
 
 
@@ -24,9 +24,9 @@ class CgroupTest(JobTest):
         self.cgroup.mkdir()
         self.addCleanup(self.cgroup.rmdir)
 
-    def start_job(self, *flags):
+    def start_job(self, *flags, command=("run", "job")):
         enter = ["sh", "-c", f'echo 0 > {self.cgroup}/cgroup.procs; exec "$@"', "sh"]
-        words = ["run", "job", "--agent", self.hub.socket, *flags, "--", "sh", "-c"]
+        words = [*command, "--agent", self.hub.socket, *flags, "--", "sh", "-c"]
         script = "grep ^0:: /proc/self/cgroup; exec sleep 600"
         run = self.start(words + [script], enter, stdout=subprocess.PIPE, text=True)
         return run, run.stdout.readline()
@@ -50,6 +50,28 @@ class CgroupTest(JobTest):
         name = cgroup.strip().rpartition("/")[2]
         (self.cgroup / name / "cgroup.procs").write_text(str(other.pid))
         self.end_job(run)
+        self.assertEqual(other.wait(PATIENCE_S), -signal.SIGKILL)
+
+    def test_a_cgroup_below_a_delegated_one_is_used(self):
+        os.setxattr(self.cgroup, "user.delegate", b"1")
+        self.cgroup /= "unit"
+        self.cgroup.mkdir()
+        self.addCleanup(self.cgroup.rmdir)
+        run, cgroup = self.start_job()
+        self.end_job(run)
+        self.assertIn("/unit/cachalot-job.", cgroup)
+
+    def test_a_scheduled_run_without_its_watchdog_is_killed_through_its_cgroup(self):
+        os.setxattr(self.cgroup, "user.delegate", b"1")
+        self.addCleanup(lambda: [each.rmdir() for each in self.cgroup.glob("cachalot-job.*")])
+        cron, cgroup = self.start_job(command=("cron", "job", "@every 1s"))
+        self.addCleanup(cron.wait, PATIENCE_S)
+        self.addCleanup(cron.terminate)
+        other = self.enterContext(subprocess.Popen(["sleep", "600"]))
+        self.addCleanup(other.kill)
+        name = cgroup.strip().rpartition("/")[2]
+        (self.cgroup / name / "cgroup.procs").write_text(str(other.pid))
+        os.kill(only_child_of(cron.pid), signal.SIGKILL)
         self.assertEqual(other.wait(PATIENCE_S), -signal.SIGKILL)
 
 

@@ -4,6 +4,7 @@
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -17,6 +18,8 @@ PROGRAM = os.path.abspath("tools/cachalot")
 NEVER_SOON = "0 0 29 2 *"
 # Notes its start, and runs until the file "go" exists.
 GATED = "echo $CACHALOT_TICK >> runs; until test -e go; do sleep 0.02; done; echo >> done"
+# Also ends when its directory is removed.
+WAITS = "while test -e errors -a ! -e go; do sleep 0.02; done"
 
 
 class CronTest(unittest.TestCase):
@@ -45,6 +48,16 @@ class CronTest(unittest.TestCase):
 
     def cron(self, schedule, script, *flags, **options):
         return self.spawn("cron", self.name, schedule, *flags, "--", "sh", "-c", script, **options)
+
+    def program(self, name, script):
+        path = self.home / name
+        path.write_text(f"#!/bin/sh\n{script}\n")
+        path.chmod(0o755)
+        return path
+
+    def trigger(self):
+        self.await_job(lambda job: job["state"] == "waiting")
+        self.agent.run("jobs", "trigger", self.name)
 
     def lines(self, name):
         path = self.home / name
@@ -80,8 +93,7 @@ class RunsTest(CronTest):
             script = f"echo $CACHALOT_ATTEMPT {host} >> runs; test $CACHALOT_ATTEMPT = 3"
             self.cron(NEVER_SOON, script, "--retries=5", "--retry-delay=300ms", "--owner", host)
         self.await_standby()
-        self.await_job(lambda job: job["state"] == "waiting")
-        self.agent.run("jobs", "trigger", self.name)
+        self.trigger()
         job = self.await_job(lambda job: job["last_success"])
         self.assertIn(self.lines("runs"), (["1 a", "2 b", "3 a"], ["1 b", "2 a", "3 b"]))
         runs = [(run["attempt"], run["exit_code"]) for run in job["history"]]
@@ -96,6 +108,55 @@ class RunsTest(CronTest):
         job = self.await_job(lambda job: job["last_run"])
         self.assertEqual(job["last_run"]["exit_code"], 124)
         self.assertFalse(os.path.exists(f"/proc/{self.lines('runs')[0]}"))
+
+    def test_a_run_at_its_time_limit_lasts_until_its_program_has_ended(self):
+        self.program("work", "trap '' TERM; test -e /proc/$(cat pid || echo 0); echo $? >> runs\n"
+                             "echo $$ > pid; exec sleep 600")
+        self.cron("@every 100ms", "./work; true", "--time-limit=500ms", "--grace=1s")
+        self.assertEqual(self.await_lines("runs", 2)[1], "1")
+
+    def test_a_time_limit_ends_leftovers(self):
+        self.cron("@every 1s", "sleep 600 & echo $! >> runs", "--time-limit=500ms")
+        pid = self.await_lines("runs")[0]
+        await_true("its end", lambda: not os.path.exists(f"/proc/{pid}"))
+
+    def test_a_stop_waits_for_the_program_of_a_shell_and_plans_no_retry(self):
+        # The clean-up outlasts the grace.
+        self.program("work", "trap 'trap \"\" TERM; sleep 0.3; echo >> done; exit' TERM\n"
+                             f"echo >> runs; {WAITS}")
+        for count, line in enumerate(["exec ./work", "./work; :", "timeout 600 ./work; :"], 1):
+            cron = self.cron("@every 100ms", line, "--grace=1ms", "--retries=1")
+            self.await_lines("runs", count)
+            cron.terminate()
+            self.assertEqual((cron.wait(PATIENCE_S), len(self.lines("done"))), (143, count), line)
+            self.assertIsNone(self.await_job(lambda job: job["last_run"])["next_retry"])
+
+    def test_a_run_that_an_outage_ends_is_not_retried(self):
+        self.cron(NEVER_SOON, "echo >> runs; exec sleep 600", "--retries=1", "--ttl=4s")
+        self.trigger()
+        self.await_lines("runs")
+        self.agent.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.agent.process.send_signal, signal.SIGCONT)
+        self.await_message("exited with code")
+        self.assertNotIn("retry 1", " ".join(self.lines("errors")))
+
+    def test_the_log_and_the_history_have_dropped_ticks(self):
+        self.cron("@every 50ms", "sleep 0.2")
+        for words in f"started on {os.uname().nodename}", "succeeded", "had not ended":
+            self.await_message(words)
+        self.await_job(lambda job: "overlap" in [drop["reason"] for drop in job["drops"]])
+        words = [PROGRAM, "jobs", "history", self.name, "--agent", self.agent.socket]
+        self.assertRegex(subprocess.check_output(words, text=True), r"dropped \d+: overlap")
+
+    def test_a_standby_with_another_command_is_shown(self):
+        self.cron(NEVER_SOON, "echo shop")
+        self.await_job(lambda job: job["state"] == "waiting")
+        standby = self.cron(NEVER_SOON, "echo blog")
+        self.await_job(lambda job: job["conflicting_host"])
+        words = [PROGRAM, "jobs", "--agent", self.agent.socket]
+        self.assertIn(f"{self.name} has a standby", subprocess.check_output(words, text=True))
+        standby.terminate()
+        self.await_job(lambda job: not job["conflicting_host"])
 
     def test_a_drain_lets_the_run_finish(self):
         cron = self.cron("@every 100ms", GATED, "--drain=1h")
@@ -157,10 +218,11 @@ class RunsTest(CronTest):
 
 
 class CrontabTest(CronTest):
-    def check(self, text, *flags):
+    def check(self, text, *flags, **variables):
         self.file.write_bytes(text.encode())
         words = [PROGRAM, "crontab", self.file, *flags]
-        return subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_S)
+        return subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_S,
+                              env=os.environ | variables)
 
     def test_a_job_gets_its_variables_its_input_and_its_home(self):
         text = (f"\ufeffSHELL=/bin/bash\r\nWHO = 'the world'\r\n# cachalot: {self.name}\r\n"
@@ -168,6 +230,41 @@ class CrontabTest(CronTest):
         self.file.write_bytes(text.encode())
         self.spawn("crontab", self.file)
         self.assertEqual(self.await_lines("out"), ["one", "two", "the world bash 5%"])
+
+    def test_a_run_without_its_home_fails_with_the_cause(self):
+        self.file.write_text(f"HOME=/no/home\n# cachalot: {self.name}\n@every 100ms echo >> runs")
+        self.spawn("crontab", self.file)
+        self.assertEqual(self.await_job(lambda job: job["last_run"])["last_run"]["exit_code"], 126)
+        self.await_message("cannot enter the directory HOME=/no/home")
+
+    def test_a_job_does_not_ignore_what_its_runner_ignores(self):
+        self.file.write_text(f"# cachalot: {self.name}\n@every 100ms kill -PIPE $$")
+        self.spawn("crontab", self.file, restore_signals=False)
+        self.assertEqual(self.await_job(lambda job: job["last_run"])["last_run"]["exit_code"], 141)
+
+    def test_output_reaches_a_socket_unchanged_or_with_labels(self):
+        self.file.write_text(f"# cachalot: {self.name}\n@yearly echo a >/dev/stdout; printf b")
+        cases = [([], "a\nb"), (["--label-output"], f"{self.name}: a\n{self.name}: b\n")]
+        for count, (flags, output) in enumerate(cases, 1):
+            journal, stream = map(self.enterContext, socket.socketpair())
+            crontab = self.spawn("crontab", self.file, *flags, stdout=stream)
+            stream.close()
+            self.trigger()
+            self.await_job(lambda job: job["runs"] == count)
+            crontab.terminate()
+            journal.settimeout(PATIENCE_S)
+            self.assertEqual(self.enterContext(journal.makefile()).read(), output)
+
+    def test_output_that_nobody_reads_is_discarded_in_the_end(self):
+        self.file.write_text(f"# cachalot: {self.name}\n@every 10ms head -c 60k /dev/zero")
+        crontab = self.spawn("crontab", self.file, "--label-output", stdout=subprocess.PIPE)
+        self.addCleanup(crontab.stdout.close)
+        self.await_message("discarding the output")
+
+    def test_a_migration_keeps_the_hours_and_a_check_shows_the_command(self):
+        moved = self.check("30 2 * * * date +\\%F", "--add-names", TZ="Asia/Tokyo").stdout
+        self.assertRegex(self.check(moved, "--check").stdout, r"02:30:00 JST\n\n.*: date \+%F\n")
+        self.assertIn("--zone", self.check("@daily date", "--add-names", TZ="XYZ-3:07").stderr)
 
     def test_a_reload_ends_no_run_and_a_bad_one_changes_nothing(self):
         gated = f"# cachalot: {self.name}\n@every 100ms {GATED}\n"

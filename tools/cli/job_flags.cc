@@ -42,6 +42,8 @@ void AddJobFlags(CLI::App& command, JobFlags& flags) {
               "depends on the job's name");
   command.add_flag("--spread-hosts", policy.spreads_over_hosts,
                    "choose a host for each tick, instead of staying on one");
+  command.add_flag("--label-output", flags.labels_output,
+                   "begin each line of a job's output with its name");
   AddSupervision(command, flags.run);
 }
 
@@ -107,21 +109,32 @@ void AddCrontab(CLI::App& app, CommandLine& line) {
       "comment \"# cachalot: NAME [OPTIONS]\" directly above a job names it. "
       "Options of the command line are defaults for all jobs. SIGHUP reloads "
       "the file, and ends no run.",
-      "cachalot crontab /etc/cachalot/crontab --check\n"
-      "  cachalot crontab /etc/cachalot/crontab --drain 10m",
+      "cachalot crontab old.crontab --add-names --user alice\n"
+      "  cachalot crontab /etc/cachalot/cron.d --format system --check",
       RunExitCodesHelp());
   AddAgentOptions(command, line.client);
   AddOperand(command, "file", cron.file,
-             "the crontab, without a column of users")
+             "the crontab, or a directory of crontabs")
       ->required();
+  AddChoice<CrontabFormat>(
+      command, "--format", cron.format,
+      {{"user", CrontabFormat::kUser}, {"system", CrontabFormat::kSystem}},
+      "user, or system (with a column of users); jobs then get the environment "
+      "of cron(8), and not that of this process");
   CLI::Option* const check =
       command.add_flag("--check", cron.only_checks,
                        "print the problems of the file, or each job's next "
-                       "ticks, and run nothing");
-  command
-      .add_flag("--add-names", cron.adds_names,
-                "print the file with a name for each job, and run nothing")
-      ->excludes(check);
+                       "ticks and command, and run nothing");
+  CLI::Option* const add_names =
+      command
+          .add_flag("--add-names", cron.adds_names,
+                    "print the file with a name for each job and this host's "
+                    "time zone, and run nothing")
+          ->excludes(check);
+  AddOption(
+      command, "--user", "NAME", cron.user,
+      "with --add-names: add a column with this user, for --format system")
+      ->needs(add_names);
   AddJobFlags(command, cron.flags);
   AddDrain(command, cron);
   command.callback([&line] {

@@ -12,6 +12,7 @@
 #include "tools/base/output.h"
 #include "tools/base/table.h"
 #include "tools/cli/cron/job_supervisor.h"
+#include "tools/cli/cron/migration.h"
 #include "tools/cli/run/job_process.h"
 
 namespace cachalot::tools {
@@ -21,6 +22,20 @@ int RefuseJobs(const absl::Status& status) {
   for (const absl::string_view line : absl::StrSplit(status.message(), '\n'))
     Complain(line);
   return static_cast<int>(ExitCode::kInvalid);
+}
+
+// No table, because one long cell would widen every row.
+std::string ListCommands(const JobSet& set) {
+  std::string text = "\n";
+  for (const auto& [name, job] : set.jobs) {
+    const Crontab::Job& line = *job.command->line;
+    absl::StrAppend(&text, Escape(name), line.user.empty() ? "" : " as ",
+                    Escape(line.user), ": ", EscapeUnprintable(line.command),
+                    "\n");
+    if (!line.input.empty())
+      absl::StrAppend(&text, "  with the input: ", Escape(line.input), "\n");
+  }
+  return text;
 }
 
 ExitCode PrintNextTicks(const JobSet& set) {
@@ -40,7 +55,31 @@ ExitCode PrintNextTicks(const JobSet& set) {
     }
     table.Add(std::move(row));
   }
-  return Finish(WriteOutput(table.ToString()));
+  return Finish(WriteOutput(table.ToString() + ListCommands(set)));
+}
+
+// A line with a problem stays as it is.
+absl::StatusOr<std::string> MigrateFile(const CronArguments& cron) {
+  if (!cron.user.empty() &&
+      (!IsUserName(cron.user) || cron.format == CrontabFormat::kSystem)) {
+    return absl::InvalidArgumentError(
+        "--user needs the name of a user, and a file without a column of "
+        "users");
+  }
+  const absl::StatusOr<std::string> text =
+      ReadSmallFile(cron.file, "the crontab");
+  if (!text.ok()) return text.status();
+  Crontab crontab = Crontab::Parse(*text, cron.format);
+  for (const auto& [line, problem] : crontab.problems)
+    Complain(absl::StrCat(Escape(cron.file), ":", line, ": ", problem));
+  absl::StatusOr<std::string> zone = "";
+  if (NeedsZone(crontab)) {
+    zone = cron.flags.zone.has_value() ? *cron.flags.zone : FindLocalZone();
+    if (!zone.ok()) return zone;
+    if (absl::Status known = ZoneTable().Find(*zone).status(); !known.ok())
+      return known;
+  }
+  return Migrate(*text, std::move(crontab), *zone, cron.user);
 }
 
 }  // namespace
@@ -62,14 +101,13 @@ int Cron(const ClientOptions& options, const CronArguments& cron) {
 int RunCrontab(const ClientOptions& options, const CronArguments& cron,
                const JobSet::FlagParser& parse_flags) {
   if (cron.adds_names) {
-    const absl::StatusOr<std::string> text =
-        ReadSmallFile(cron.file, "the crontab");
+    const absl::StatusOr<std::string> text = MigrateFile(cron);
     if (!text.ok()) return RefuseJobs(text.status());
-    return static_cast<int>(Finish(WriteOutput(Crontab::AddNames(*text))));
+    return static_cast<int>(Finish(WriteOutput(*text)));
   }
-  const auto load = [file = cron.file, flags = cron.flags,
+  const auto load = [file = cron.file, format = cron.format, flags = cron.flags,
                      parse_flags](JobSet& jobs) {
-    return jobs.AddCrontab(file, flags, parse_flags);
+    return jobs.AddCrontab(file, format, flags, parse_flags);
   };
   JobSet jobs;
   if (const absl::Status loaded = load(jobs); !loaded.ok())

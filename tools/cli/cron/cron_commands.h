@@ -17,6 +17,8 @@ struct CronArguments {
   std::string schedule;
   // Of `crontab`.
   std::string file;
+  CrontabFormat format = CrontabFormat::kUnstated;
+  std::string user;  // for the column that is added with the names
   bool only_checks = false;
   bool adds_names = false;
 };

@@ -1,7 +1,6 @@
 #include "tools/cli/cron/crontab.h"
 
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -17,26 +16,8 @@ namespace {
 
 constexpr char kBlanks[] = " \t";
 
-// Variables of cron(8) that would be ignored in silence.
-constexpr std::pair<absl::string_view, absl::string_view> kRefusedVariables[] =
-    {{"MAILTO",
-      "no mail is sent; write MAILTO=\"\", and use the alert CachalotJobFailed "
-      "or pipe the command into mail(1)"},
-     {"RANDOM_DELAY",
-      "RANDOM_DELAY is not supported; remove it, and add --spread DURATION "
-      "after the names of the jobs"}};
-
-// Words that do not tell what a job does.
-constexpr absl::string_view kWrappers[] = {
-    "bash",    "chronic", "env",   "exec", "flock",  "ionice",
-    "nice",    "node",    "nohup", "perl", "php",    "python",
-    "python3", "ruby",    "sh",    "sudo", "timeout"};
-
-absl::string_view TakeWord(absl::string_view& text) {
-  const absl::string_view word = text.substr(0, text.find_first_of(kBlanks));
-  text = absl::StripLeadingAsciiWhitespace(text.substr(word.size()));
-  return word;
-}
+constexpr absl::string_view kTitlePrefixes[] = {
+    "Ansible:", "Puppet Name:", "Chef Name:"};
 
 bool ConsistsOf(absl::string_view word, const char* letters) {
   return word.find_first_not_of(letters) == absl::string_view::npos;
@@ -88,12 +69,15 @@ std::string TakeSchedule(absl::string_view& line) {
 }
 
 // The first "%" ends the command, each later one a line of its input, and "\%"
-// is a percent sign.
-void SplitAtPercent(absl::string_view text, Crontab::Job& job) {
+// is a percent sign. Debian's cron also halves two backslashes in a command.
+void SplitAtPercent(absl::string_view text, CrontabFormat format,
+                    Crontab::Job& job) {
   std::string* part = &job.command;
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '\\' && i + 1 < text.size()) {
-      if (text[++i] != '%') part->push_back('\\');
+      const bool is_halved = text[++i] == '\\' && part == &job.command &&
+                             format != CrontabFormat::kUnstated;
+      if (text[i] != '%' && !is_halved) part->push_back('\\');
       part->push_back(text[i]);
     } else if (text[i] != '%') {
       part->push_back(text[i]);
@@ -105,18 +89,24 @@ void SplitAtPercent(absl::string_view text, Crontab::Job& job) {
 }
 
 // Empty if there is none.
-std::string ParseJob(absl::string_view line, Crontab::Job& job) {
+std::string ParseJob(absl::string_view line, CrontabFormat format,
+                     Crontab::Job& job) {
+  const size_t length = line.size();
   // cronie does not log a job with this prefix.
   absl::ConsumePrefix(&line, "-");
   if (absl::StartsWith(line, "export ") && absl::StrContains(line, '='))
     return "a crontab has no \"export\"; write NAME=VALUE";
   job.schedule = TakeSchedule(line);
-  SplitAtPercent(line, job);
+  job.column += length - line.size();
+  absl::string_view command = line;
+  if (format == CrontabFormat::kSystem)
+    job.user = std::string(TakeWord(command));
+  SplitAtPercent(command, format, job);
   if (absl::EqualsIgnoreCase(job.schedule, "@reboot")) {
     return "@reboot concerns one machine; leave the line to cron(8), or run a "
            "service under `cachalot elect`";
   }
-  if (job.command.empty()) {
+  if (job.command.empty() && job.user.empty()) {
     return "expected a variable, or a schedule and a command, as in "
            "\"30 2 * * * backup\"";
   }
@@ -125,112 +115,104 @@ std::string ParseJob(absl::string_view line, Crontab::Job& job) {
     return "the schedule has more than five fields; remove the seconds or the "
            "year, or write \"@every 30s\"";
   }
+  if (job.command.empty() ||
+      job.user.find_first_of("/=") != std::string::npos) {
+    return "expected a user and a command after the schedule; add the user, or "
+           "read the file with --format user";
+  }
   return "";
 }
 
-std::string NameAfterProgram(absl::string_view command) {
-  // As in "cd /srv && ./backup".
-  const size_t last = command.find("&&");
-  if (last != absl::string_view::npos &&
-      (absl::StartsWith(command, "cd ") || absl::StartsWith(command, "test ") ||
-       absl::StartsWith(command, "[ "))) {
-    command = absl::StripLeadingAsciiWhitespace(command.substr(last + 2));
-  }
-  while (!command.empty()) {
-    const absl::string_view word = TakeWord(command);
-    const absl::string_view file = word.substr(word.rfind('/') + 1);
-    std::string name(file.substr(0, file.find('.')));
-    std::erase_if(name, [](unsigned char letter) {
-      return !absl::ascii_isalnum(letter) && letter != '-' && letter != '_';
-    });
-    if (!name.empty() &&
-        absl::ascii_isalpha(static_cast<unsigned char>(name[0])) &&
-        !absl::StrContains(word, '=') && !absl::EndsWith(word, ".lock") &&
-        !absl::c_linear_search(kWrappers, name)) {
-      return name.substr(0, 40);
+// What the comments since the last job say of the next.
+struct JobHeading {
+  void Read(size_t number, absl::string_view comment) {
+    if (auto directive = ParseDirective(comment)) {
+      words = *std::move(directive);
+      line = number;
+    }
+    comment = absl::StripLeadingAsciiWhitespace(comment.substr(1));
+    // A job that is disabled takes its title with it.
+    if (comment.find_first_of("0123456789*@") == 0) title.clear();
+    for (const absl::string_view prefix : kTitlePrefixes) {
+      if (absl::ConsumePrefix(&comment, prefix)) title = std::string(comment);
     }
   }
-  return "job";
+
+  size_t line = 0;  // of `words`
+  std::vector<std::string> words;
+  std::string title;
+};
+
+void AddJob(absl::string_view line, CrontabFormat format,
+            const JobHeading& heading, Crontab::Job job, Crontab& crontab) {
+  job.title = heading.title;
+  if (!heading.words.empty()) {
+    job.name = heading.words.front();
+    job.options.assign(heading.words.begin() + 1, heading.words.end());
+  }
+  if (std::string problem = ParseJob(line, format, job); !problem.empty()) {
+    crontab.problems.push_back({job.line, std::move(problem)});
+  } else if (!job.name.empty() && heading.line + 1 != job.line) {
+    crontab.problems.push_back(
+        {heading.line,
+         absl::StrCat(
+             "the name ", job.name,
+             " has no job directly below it; move it to the job of line ",
+             job.line, ", or remove it")});
+  } else {
+    crontab.jobs.push_back(std::move(job));
+  }
 }
 
 }  // namespace
 
-Crontab Crontab::Parse(absl::string_view text) {
+absl::string_view TakeWord(absl::string_view& text) {
+  const absl::string_view word = text.substr(0, text.find_first_of(kBlanks));
+  text = absl::StripLeadingAsciiWhitespace(text.substr(word.size()));
+  return word;
+}
+
+bool IsUserName(absl::string_view word) {
+  return !word.empty() && word[0] != '-' && word[0] != '.' &&
+         absl::c_all_of(word, [](char letter) {
+           return absl::ascii_isalnum(static_cast<unsigned char>(letter)) ||
+                  absl::StrContains("_-.@", letter);
+         });
+}
+
+Crontab Crontab::Parse(absl::string_view text, CrontabFormat format) {
   Crontab crontab;
-  auto variables = std::make_shared<Variables>();
-  std::vector<std::string> directive;  // of the line above
+  CrontabVariables above;
+  JobHeading heading;
   size_t number = 0;
-  for (absl::string_view line : absl::StrSplit(text, '\n')) {
-    ++number;
-    const auto refuse = [&](absl::string_view why) {
-      crontab.problems.push_back({number, absl::StrCat(why)});
-    };
-    std::vector<std::string> words = std::exchange(directive, {});
-    line = absl::StripAsciiWhitespace(line);
-    std::string name;
-    std::string value;
+  for (const absl::string_view whole : absl::StrSplit(text, '\n')) {
+    Variable variable = {.line = ++number};
+    const absl::string_view line = absl::StripAsciiWhitespace(whole);
     if (line.find_first_of(absl::string_view("\0\r", 2)) !=
         absl::string_view::npos) {
-      refuse(
-          "the line has a zero byte or a lone carriage return; save the file "
-          "as plain text");
+      crontab.problems.push_back({number,
+                                  "the line has a zero byte or a lone carriage "
+                                  "return; save the file as plain text"});
     } else if (line.empty()) {
       continue;
     } else if (line.front() == '#') {
-      directive = ParseDirective(line).value_or(directive);
-    } else if (ParseVariable(line, name, value)) {
-      for (const auto& [refused, why] : kRefusedVariables) {
-        if (name == refused && !value.empty() && value != "0") refuse(why);
-      }
-      if (variables.use_count() > 1)
-        variables = std::make_shared<Variables>(*variables);
-      (*variables)[name] = value;
+      heading.Read(number, line);
+    } else if (!ParseVariable(line, variable.name, variable.value)) {
+      const auto column = static_cast<size_t>(line.data() - whole.data());
+      AddJob(line, format, std::exchange(heading, {}),
+             {.line = number, .column = column, .variables = above}, crontab);
+    } else if (variable.name == "RANDOM_DELAY" && !variable.value.empty() &&
+               variable.value != "0") {
+      crontab.problems.push_back(
+          {number,
+           "RANDOM_DELAY is not supported; remove it, and add --spread "
+           "DURATION after the names of the jobs"});
     } else {
-      Job job = {.line = number, .variables = variables};
-      if (!words.empty()) {
-        job.name = words.front();
-        job.options.assign(words.begin() + 1, words.end());
-      }
-      const std::string problem = ParseJob(line, job);
-      if (problem.empty()) {
-        crontab.jobs.push_back(std::move(job));
-      } else {
-        refuse(problem);
-      }
+      above.Set(number, variable.name, variable.value);
+      crontab.variables.push_back(std::move(variable));
     }
   }
   return crontab;
-}
-
-std::map<size_t, std::string> Crontab::SuggestNames() const {
-  std::set<std::string> taken;
-  for (const Job& job : jobs) taken.insert(job.name);
-  std::map<std::string, int> counts;
-  std::map<size_t, std::string> names;
-  for (const Job& job : jobs) {
-    if (!job.name.empty()) continue;
-    const std::string stem = NameAfterProgram(job.command);
-    std::string& name = names[job.line];
-    do {
-      const int count = ++counts[stem];
-      name = count == 1 ? stem : absl::StrCat(stem, "-", count);
-    } while (!taken.insert(name).second);
-  }
-  return names;
-}
-
-std::string Crontab::AddNames(absl::string_view text) {
-  const std::map<size_t, std::string> names = Parse(text).SuggestNames();
-  const char* const line_end = absl::StrContains(text, "\r\n") ? "\r\n" : "\n";
-  std::string named;
-  size_t number = 0;
-  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
-    if (++number > 1) named += '\n';
-    if (const auto name = names.find(number); name != names.end())
-      absl::StrAppend(&named, "# cachalot: ", name->second, line_end);
-    absl::StrAppend(&named, line);
-  }
-  return named;
 }
 
 }  // namespace cachalot::tools

@@ -2,45 +2,62 @@
 #define TOOLS_CLI_CRON_CRONTAB_H_
 
 #include <cstddef>
-#include <map>
-#include <memory>
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "tools/cli/cron/crontab_variables.h"
 
 namespace cachalot::tools {
 
-using Variables = std::map<std::string, std::string>;
+enum class CrontabFormat : uint8_t {
+  // A user's crontab whose jobs inherit the runner's environment and
+  // descriptors, as in 0.11.0.
+  kUnstated,
+  kUser,
+  kSystem,  // with a column of users
+};
 
-// The syntax of a user's crontab(5), in which the comment "# cachalot: NAME
-// [OPTIONS]" names the job of the next line.
+// The syntax of crontab(5), in which the comment "# cachalot: NAME [OPTIONS]"
+// names the job of the next line.
 struct Crontab {
   struct Job {
-    size_t line = 0;   // from 1
-    std::string name;  // empty: it has none
+    size_t line = 0;    // from 1
+    size_t column = 0;  // of what follows the schedule, from 0
+    std::string name;   // empty: it has none
+    std::string title;  // from a comment of Ansible or Puppet
     std::vector<std::string> options;
     std::string schedule;
-    std::string command;                         // for the shell
-    std::string input;                           // what follows a "%"
-    std::shared_ptr<const Variables> variables;  // that are set above it
+    std::string user;            // of a system crontab
+    std::string command;         // for the shell
+    std::string input;           // what follows a "%"
+    CrontabVariables variables;  // that are set above it
   };
-  // A line that cannot be honored, and what to write instead.
+  struct Variable {
+    size_t line = 0;
+    std::string name;
+    std::string value;
+  };
+  // What is wrong with a line, and what to write instead.
   struct Problem {
     size_t line = 0;
     std::string text;
   };
 
-  static Crontab Parse(absl::string_view text);
-  // `text` with a name for each job that lacks one.
-  static std::string AddNames(absl::string_view text);
-
-  // A name for each job that lacks one, after its program, by line.
-  std::map<size_t, std::string> SuggestNames() const;
+  static Crontab Parse(absl::string_view text,
+                       CrontabFormat format = CrontabFormat::kUnstated);
 
   std::vector<Job> jobs;
+  std::vector<Variable> variables;
+  // The lines that cannot be honored, which are not among the jobs.
   std::vector<Problem> problems;
 };
+
+// Removes the first word of `text`, and the blanks after it.
+absl::string_view TakeWord(absl::string_view& text);
+// Whether a user could have this name.
+bool IsUserName(absl::string_view word);
 
 }  // namespace cachalot::tools
 

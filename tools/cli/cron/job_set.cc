@@ -1,51 +1,23 @@
 #include "tools/cli/cron/job_set.h"
 
-#include <pwd.h>
-#include <unistd.h>
-
-#include <array>
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
-#include "absl/time/clock.h"
 #include "engine/jobs/job_status.h"
 #include "engine/types/backup.h"
 #include "engine/types/limits.h"
 #include "io/os/escape.h"
-#include "io/os/file_bytes.h"
+#include "tools/cli/cron/crontab_files.h"
+#include "tools/cli/cron/crontab_review.h"
+#include "tools/cli/cron/migration.h"
 
 namespace cachalot::tools {
 namespace {
 
 constexpr size_t kProblemsShownMax = 50;
-
-std::string FindVariable(const Crontab::Job& job, const char* name,
-                         const std::string& otherwise) {
-  const auto found = job.variables->find(name);
-  return found == job.variables->end() || found->second.empty() ? otherwise
-                                                                : found->second;
-}
-
-// As in /etc/crontab. Some users, such as "sync", have the name of a program.
-bool BeginsWithUser(const Crontab::Job& job, std::string& user) {
-  const size_t blank = job.command.find_first_of(" \t");
-  user = job.command.substr(0, blank);
-  if (blank == std::string::npos || absl::StrContains(user, '/')) return false;
-  passwd entry = {};
-  passwd* found = nullptr;
-  std::array<char, 4096> buffer = {};
-  getpwnam_r(user.c_str(), &entry, buffer.data(), buffer.size(), &found);
-  if (found == nullptr && user != "root") return false;
-  const std::vector<std::string> folders =
-      absl::StrSplit(FindVariable(job, "PATH", Environment("PATH")), ':');
-  return absl::c_none_of(folders, [&user](const std::string& folder) {
-    return access(absl::StrCat(folder, "/", user).c_str(), X_OK) == 0;
-  });
-}
 
 // Empty if there is none.
 std::string FindProblem(const Crontab::Job& job, const JobFlags& flags) {
@@ -64,75 +36,31 @@ std::string FindProblem(const Crontab::Job& job, const JobFlags& flags) {
   if (lock.owner.size() > limits::kOwnerBytesMax)
     return absl::StrCat("--owner has at most ", limits::kOwnerBytesMax,
                         " bytes");
-  if (std::string user; BeginsWithUser(job, user)) {
-    return absl::StrCat(
-        Escape(user),
-        " is a user, but all jobs run as the user of this "
-        "process; remove that column, and give each user a file");
-  }
   return "";
 }
 
-bool IsLocalTimeUtc() {
-  const absl::TimeZone local = absl::LocalTimeZone();
-  const absl::Time now = absl::Now();
-  return local.At(now).offset == 0 &&
-         local.At(now + absl::Hours(24 * 182)).offset == 0;
-}
-
-absl::Status DescribeProblems(const std::string& path,
-                              std::vector<Crontab::Problem> problems) {
+void DescribeProblems(const std::string& path,
+                      std::vector<Crontab::Problem> problems, size_t shown_max,
+                      std::vector<std::string>& lines) {
   absl::c_stable_sort(
       problems, [](const auto& a, const auto& b) { return a.line < b.line; });
-  std::vector<std::string> lines;
-  for (const auto& [line, text] : problems) {
-    if (lines.size() == kProblemsShownMax) {
-      lines.push_back(absl::StrCat("and ", problems.size() - lines.size(),
-                                   " more problems"));
-      break;
-    }
-    lines.push_back(absl::StrCat(Escape(path), ":", line, ": ", text));
+  for (size_t i = 0; i < problems.size(); ++i) {
+    if (i == shown_max)
+      return lines.push_back(
+          absl::StrCat("and ", problems.size() - i, " more problems"));
+    lines.push_back(absl::StrCat(Escape(path), ":", problems[i].line, ": ",
+                                 problems[i].text));
   }
-  return absl::InvalidArgumentError(absl::StrJoin(lines, "\n"));
 }
 
-}  // namespace
-
-absl::Status JobSet::Add(const std::string& name, const std::string& schedule,
-                         const JobFlags& flags, JobCommand command) {
-  const absl::StatusOr<absl::TimeZone> zone =
-      zones.Find(flags.zone.value_or("UTC"));
-  if (!zone.ok()) return zone.status();
-  absl::StatusOr<CronSchedule> parsed = CronSchedule::Parse(schedule, *zone);
-  if (!parsed.ok()) return parsed.status();
-  JobOptions options = {name, *std::move(parsed), flags.policy};
-  options.policy.ttl = flags.run.lock.ttl;
-  options.policy.owner = ToAcquireRequest(flags.run.lock).owner;
-  command.on_lost = flags.run.on_lost;
-  command.leftovers = flags.run.leftovers;
-  command.grace = flags.run.grace;
-  const bool is_new =
-      jobs.emplace(name, Job{std::move(options),
-                             std::make_shared<JobCommand>(std::move(command))})
-          .second;
-  if (is_new) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "an earlier job has the name ", Escape(name), "; rename one of them"));
-}
-
-absl::Status JobSet::AddCrontab(const std::string& path,
-                                const JobFlags& defaults,
-                                const FlagParser& parse_flags) {
-  const absl::StatusOr<std::string> text = ReadSmallFile(path, "the crontab");
-  if (!text.ok()) return text.status();
-  Crontab crontab = Crontab::Parse(*text);
-  if (crontab.jobs.size() > kJobsMax) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(Escape(path), " has ", crontab.jobs.size(),
-                     " jobs, and the limit is ", kJobsMax, "; split the file"));
-  }
-  const std::map<size_t, std::string> suggestions = crontab.SuggestNames();
+// Adds the jobs to `set`, and what is wrong with them to `crontab`. Returns
+// whether any has no time zone.
+bool AddJobsOfFile(Crontab& crontab, CrontabFormat format,
+                   const JobFlags& defaults,
+                   const JobSet::FlagParser& parse_flags, JobSet& set) {
+  const std::map<size_t, std::string> suggestions = SuggestNames(crontab);
   bool assumes_utc = false;
+  std::set<std::string> unknown_zones;
   for (const Crontab::Job& job : crontab.jobs) {
     const auto refuse = [&](absl::string_view why) {
       if (!why.empty())
@@ -146,8 +74,8 @@ absl::Status JobSet::AddCrontab(const std::string& path,
                           "\" directly above it, or use --add-names"));
     }
     JobFlags flags = defaults;
-    if (std::string zone = FindVariable(job, "CRON_TZ", ""); !zone.empty())
-      flags.zone = std::move(zone);
+    const CrontabVariables::Assignment variable = job.variables.Find("CRON_TZ");
+    if (!variable.value.empty()) flags.zone = std::string(variable.value);
     if (!job.options.empty() && !name.starts_with('-')) {
       const absl::Status parsed = parse_flags(job.options, flags);
       if (!parsed.ok())
@@ -155,21 +83,82 @@ absl::Status JobSet::AddCrontab(const std::string& path,
             {job.line - 1, absl::StrCat(parsed.message())});
     }
     assumes_utc |= !flags.zone.has_value();
-    if (refuse(FindProblem(job, flags))) continue;
-    refuse(Add(name, job.schedule, flags,
-               {.words = {FindVariable(job, "SHELL", "/bin/sh"), "-c",
-                          job.command},
-                .variables = job.variables,
-                .input = job.input})
+    const std::string zone = flags.zone.value_or("UTC");
+    if (refuse(FindProblem(job, flags)) || unknown_zones.contains(zone))
+      continue;
+    if (const absl::Status found = set.zones.Find(zone).status(); !found.ok()) {
+      unknown_zones.insert(zone);
+      refuse(absl::StrCat(
+          zone == variable.value
+              ? absl::StrCat("CRON_TZ of line ", variable.line, ": ")
+              : "",
+          found.message()));
+      continue;
+    }
+    refuse(set.Add(name, job.schedule, flags, {.line = job, .format = format})
                .message());
   }
-  if (assumes_utc && !IsLocalTimeUtc()) {
-    warnings.push_back(absl::StrCat("warning: the schedules of ", Escape(path),
-                                    " are in UTC, unlike this host's clock; "
-                                    "begin the file with CRON_TZ=NAME"));
+  return assumes_utc;
+}
+
+}  // namespace
+
+absl::Status JobSet::Add(const std::string& name, const std::string& schedule,
+                         const JobFlags& flags, JobCommand command) {
+  const absl::StatusOr<absl::TimeZone> zone =
+      zones.Find(flags.zone.value_or("UTC"));
+  if (!zone.ok()) return zone.status();
+  absl::StatusOr<CronSchedule> parsed = CronSchedule::Parse(schedule, *zone);
+  if (!parsed.ok()) return parsed.status();
+  JobOptions options = {name, *std::move(parsed), flags.policy, command.Hash()};
+  options.policy.ttl = flags.run.lock.ttl;
+  options.policy.owner = ToAcquireRequest(flags.run.lock).owner;
+  command.on_lost = flags.run.on_lost;
+  command.leftovers = flags.run.leftovers;
+  command.grace = flags.run.grace;
+  command.labels_output = flags.labels_output;
+  const bool is_new =
+      jobs.emplace(name, Job{std::move(options),
+                             std::make_shared<JobCommand>(std::move(command))})
+          .second;
+  if (is_new) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "an earlier job has the name ", Escape(name), "; rename one of them"));
+}
+
+absl::Status JobSet::AddCrontab(const std::string& path, CrontabFormat format,
+                                const JobFlags& defaults,
+                                const FlagParser& parse_flags) {
+  const absl::StatusOr<std::vector<std::string>> files =
+      ListCrontabs(path, format, warnings);
+  if (!files.ok()) return files.status();
+  std::vector<std::string> problems;
+  for (const std::string& file : *files) {
+    const absl::StatusOr<std::string> text = ReadCrontab(file, format);
+    if (!text.ok()) {
+      problems.emplace_back(text.status().message());
+      continue;
+    }
+    Crontab crontab = Crontab::Parse(*text, format);
+    if (const size_t count = jobs.size() + crontab.jobs.size();
+        count > kJobsMax) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          Escape(path), " has at least ", count, " jobs, and the limit is ",
+          kJobsMax, "; divide them among several processes"));
+    }
+    DescribeProblems(file, ReviewCrontab(crontab, format), kJobsMax, warnings);
+    if (AddJobsOfFile(crontab, format, defaults, parse_flags, *this) &&
+        !IsLocalTimeUtc()) {
+      warnings.push_back(absl::StrCat("warning: the schedules of ",
+                                      Escape(file),
+                                      " are in UTC, unlike this host's clock; "
+                                      "begin the file with CRON_TZ=NAME"));
+    }
+    DescribeProblems(file, std::move(crontab.problems), kProblemsShownMax,
+                     problems);
   }
-  if (crontab.problems.empty()) return absl::OkStatus();
-  return DescribeProblems(path, std::move(crontab.problems));
+  if (problems.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrJoin(problems, "\n"));
 }
 
 void JobSet::UseZones(ZoneTable refreshed) {

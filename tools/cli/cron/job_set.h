@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "engine/jobs/job_options.h"
 #include "tools/cli/cron/crontab.h"
+#include "tools/cli/cron/job_command.h"
 #include "tools/cli/cron/zone_table.h"
 #include "tools/cli/run/run_command.h"
 
@@ -25,18 +26,7 @@ struct JobFlags {
   RunArguments run = {.leftovers = Leftovers::kEnd};
   JobPolicy policy;
   std::optional<std::string> zone;  // UTC unless it is set
-};
-
-// What a run of a job executes, and how it is supervised.
-struct JobCommand {
-  std::vector<std::string> words;
-  OnLost on_lost = OnLost::kTerminate;
-  Leftovers leftovers = Leftovers::kEnd;
-  absl::Duration grace;
-  // Of a crontab's job, which starts as under cron(8): in the home directory,
-  // with these variables, and with `input` as its standard input.
-  std::shared_ptr<const Variables> variables;
-  std::string input;
+  bool labels_output = false;
 };
 
 // The jobs of one process.
@@ -54,9 +44,11 @@ struct JobSet {
   // Errors: InvalidArgument.
   absl::Status Add(const std::string& name, const std::string& schedule,
                    const JobFlags& flags, JobCommand command);
-  // Errors: those of ReadSmallFile(); InvalidArgument, with a line of text for
+  // `path` is a file or a directory.
+  // Errors: those of ListCrontabs(); InvalidArgument, with a line of text for
   // each problem.
-  absl::Status AddCrontab(const std::string& path, const JobFlags& defaults,
+  absl::Status AddCrontab(const std::string& path, CrontabFormat format,
+                          const JobFlags& defaults,
                           const FlagParser& parse_flags);
   // Moves the schedules to the rules of `refreshed`.
   void UseZones(ZoneTable refreshed);

@@ -27,6 +27,8 @@ constexpr int kSupervisorSignals[] = {SIGINT,  SIGTERM, SIGHUP,   SIGQUIT,
 constexpr absl::Duration kLeftoverPatience = absl::Milliseconds(500);
 // For withdrawals and the last messages.
 constexpr absl::Duration kExitPatience = absl::Milliseconds(500);
+// A service manager kills the mailers of the last runs when this process exits.
+constexpr absl::Duration kRelayTimeout = absl::Seconds(5);
 
 FileDescriptor OpenSupervisorSignals(bool reloads) {
   // Under nohup(1), a crontab is still reloaded, and its jobs ignore SIGHUP.
@@ -80,6 +82,7 @@ int JobSupervisor::Run() {
     session_->Turn();
   }
   if (streams_ == nullptr) _exit(*exit_code_);
+  AwaitRelays();
   streams_->Flush(kExitPatience);
   return *exit_code_;
 }
@@ -276,8 +279,21 @@ void JobSupervisor::Wait() {
   session_->Wait(wait, signal_fd_.get());
 }
 
+void JobSupervisor::AwaitRelays() {
+  const WaitDeadline deadline = WaitDeadline::After(kRelayTimeout);
+  while (runs_->has_relays() && !deadline.has_passed()) {
+    pollfd child = ForInput(signal_fd_.get());
+    const timespec left = absl::ToTimespec(deadline.left());
+    ppoll(&child, 1, &left, nullptr);
+    Drain(signal_fd_.get());
+    runs_->NoteWoken();
+    runs_->Turn();
+  }
+}
+
 void JobSupervisor::Say(absl::string_view text) {
-  if (streams_ != nullptr) streams_->Say(EscapeUnprintable(text));
+  if (streams_ != nullptr)
+    streams_->Say(EscapeUnprintable(text), /*waits=*/true);
 }
 
 }  // namespace cachalot::tools

@@ -54,6 +54,7 @@ class JobSupervisor : private HolderSession::Listener {
   void ReportAgents();
   void LeaveLeftovers();
   void Wait();
+  void AwaitRelays();
   void Say(absl::string_view text);
   void Exit(int code);
   JobTime Now();

@@ -6,7 +6,6 @@
 
 #include <array>
 #include <atomic>
-#include <cerrno>
 #include <csignal>
 #include <cstdlib>
 #include <new>
@@ -15,9 +14,10 @@
 #include "absl/strings/str_cat.h"
 #include "engine/jobs/job_status.h"
 #include "engine/types/backup.h"
-#include "io/os/file_bytes.h"
+#include "io/os/escape.h"
 #include "io/os/forked_child.h"
 #include "tools/base/child_process.h"
+#include "tools/cli/cron/job_environment.h"
 #include "tools/cli/run/job_enclosure.h"
 #include "tools/cli/run/watchdog.h"
 
@@ -52,9 +52,10 @@ struct RunMemory {
   std::atomic<bool> must_end = false;
   std::atomic<bool> is_detached = false;
 
-  // Written by the watchdog and the command's process.
+  // Written by the watchdog, the relay and the command's process.
   JobState job;
   std::atomic<pid_t> proc_pid = 0;
+  std::atomic<pid_t> relay_proc_pid = 0;
   std::atomic<bool> was_too_late = false;  // to start the command
   std::atomic<bool> lacks_process = false;
   std::atomic<bool> cannot_execute = false;
@@ -105,22 +106,6 @@ void ForwardSignals(RunMemory& memory, Watchdog& watchdog) {
   for (int signal = 1; signal < 64; ++signal) {
     if (((signals >> signal) & 1) != 0) watchdog.Forward(signal);
   }
-}
-
-// As cron(8) starts a job.
-void EnterCrontabJob(const JobCommand& command) {
-  for (const auto& [name, value] : *command.variables)
-    setenv(name.c_str(), value.c_str(), 1);
-  static_cast<void>(chdir(Environment("HOME").c_str()) < 0);
-  if (command.input.empty()) return RedirectToNull(STDIN_FILENO);
-  const FileDescriptor input(memfd_create("input", MFD_CLOEXEC));
-  const absl::Status written = WriteBytes(input.get(), 0, command.input,
-                                          "cannot pass the job its input");
-  if (!written.ok()) {
-    Complain(written.message());
-    _exit(static_cast<int>(ExitCode::kNotExecutable));
-  }
-  dup2(input.get(), STDIN_FILENO);
 }
 
 }  // namespace
@@ -177,16 +162,37 @@ void RunProcess::Detach() {
   memory_->is_detached = true;
   Wake();
   watchdog_.reset();
+  relay_.reset();
 }
 
 void RunProcess::Wake() const {
   if (watchdog_.has_value()) watchdog_->Signal(SIGCHLD);
 }
 
-void RunProcess::Start(const Surroundings& surroundings) {
+bool RunProcess::StartRelay(const Surroundings& surroundings,
+                            OutputRelay& output) {
+  if (!output.Open().ok()) return false;
+  if (!output.is_needed()) return true;
+  absl::StatusOr<ForkedChild> relay = ForkedChild::Start([&] {
+    if (const std::optional<ProcEntry> self = ProcEntry::Self())
+      memory_->relay_proc_pid = self->pid();
+    output.Run(surroundings.signal_fd);
+    return 0;
+  });
+  if (!relay.ok()) return false;
+  relay->Detach();
+  relay_ = ProcessId::From(relay->pid());
+  return true;
+}
+
+void RunProcess::Start(const Surroundings& surroundings, bool mails) {
   const pid_t supervisor = getpid();
-  absl::StatusOr<ForkedChild> watchdog = ForkedChild::Start(
-      [&] { return BecomeWatchdog(surroundings, supervisor); });
+  OutputRelay output(run_.job, *command_, mails);
+  absl::StatusOr<ForkedChild> watchdog;
+  if (StartRelay(surroundings, output)) {
+    watchdog = ForkedChild::Start(
+        [&] { return BecomeWatchdog(surroundings, output, supervisor); });
+  }
   if (!watchdog.ok()) {
     memory_->lacks_process = true;
     memory_->job.is_finished = true;
@@ -218,6 +224,7 @@ std::optional<RunProcess::Result> RunProcess::TakeResult() {
       std::exchange(is_result_taken_, true)) {
     return std::nullopt;
   }
+  if (relay_.has_value()) relay_->Signal(SIGCHLD);
   if (memory_->was_too_late) return Result{JobRun::kInterrupted};
   if (memory_->lacks_process) return kNoProcess;
   return Result{
@@ -242,6 +249,11 @@ pid_t RunProcess::proc_pid() const {
   return pid == 0 && watchdog_.has_value() ? watchdog_->number() : pid;
 }
 
+pid_t RunProcess::relay_proc_pid() const {
+  const pid_t pid = memory_->relay_proc_pid;
+  return pid == 0 && relay_.has_value() ? relay_->number() : pid;
+}
+
 std::string RunProcess::CgroupName() const {
   return absl::StrCat("cachalot-job.", run_.token.ToString(), ".", number_);
 }
@@ -249,7 +261,7 @@ std::string RunProcess::CgroupName() const {
 // --- In its children ---------------------------------------------------------
 
 int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
-                               pid_t supervisor) {
+                               OutputRelay& output, pid_t supervisor) {
   // No terminal can stop the run, and no signal for a group reaches this
   // process.
   setsid();
@@ -267,11 +279,13 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
   }
   ProcessTree tree;
   JobEnclosure enclosure(surroundings.cgroup, CgroupName());
-  if (!enclosure.Start(state, [&] { return BecomeCommand(surroundings); })) {
+  if (!enclosure.Start(state,
+                       [&] { return BecomeCommand(surroundings, output); })) {
     enclosure.cgroup().Remove();
     memory_->lacks_process = state.is_finished = true;
     return 0;
   }
+  output.Close();
 
   StreamThread streams;
   Watchdog watchdog({.on_lost = command_->on_lost,
@@ -304,14 +318,28 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
   _exit(0);
 }
 
-int RunProcess::BecomeCommand(const Surroundings& surroundings) {
+int RunProcess::BecomeCommand(const Surroundings& surroundings,
+                              const OutputRelay& output) {
   PrepareJob(surroundings.session, kCronPrefix + run_.job, run_.token,
              surroundings.secret);
   setenv("CACHALOT_TICK", tick_.c_str(), 1);
   setenv("CACHALOT_ATTEMPT", absl::StrCat(run_.attempt).c_str(), 1);
-  if (command_->variables != nullptr) EnterCrontabJob(*command_);
-  surroundings.signals.Restore();
-  const int code = Execute(command_->words);
+  output.Attach();
+  if (command_->is_isolated()) CloseAllBut({});
+  if (const std::optional<Crontab::Job>& line = command_->line) {
+    absl::Status entered = EnterAccount(line->user, command_->format);
+    if (entered.ok()) entered = EnterJob(*line, command_->format);
+    if (!entered.ok()) {
+      Complain(absl::StrCat("cannot start ", Escape(run_.job), ": ",
+                            entered.message()));
+      return static_cast<int>(ExitCode::kNotExecutable);
+    }
+  } else {
+    // A service manager ignores it for the runner's sake.
+    signal(SIGPIPE, SIG_DFL);
+    surroundings.signals.Restore();
+  }
+  const int code = Execute(command_->Arguments());
   memory_->cannot_execute = true;
   return code;
 }

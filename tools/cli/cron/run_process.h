@@ -13,6 +13,7 @@
 #include "io/thin/holder_session.h"
 #include "tools/cli/client/watched_lock.h"
 #include "tools/cli/cron/job_set.h"
+#include "tools/cli/cron/output_relay.h"
 #include "tools/cli/run/job_process.h"
 
 namespace cachalot::tools {
@@ -56,7 +57,8 @@ class RunProcess {
   void Detach();
 
   // The run is finished at once if there is no process for it.
-  void Start(const Surroundings& surroundings);
+  void Start(const Surroundings& surroundings, bool mails);
+  void NoteRelayReaped() { relay_.reset(); }
   // The watchdog has been reaped. Unless is_finished(), it has died, and the
   // supervisor must end the run's processes.
   void NoteReaped();
@@ -77,6 +79,9 @@ class RunProcess {
   // The watchdog's pid as /proc shows it.
   pid_t proc_pid() const;
   std::optional<ProcessId> watchdog() const { return watchdog_; }
+  // The process of its OutputRelay, which may outlive the run.
+  std::optional<ProcessId> relay() const { return relay_; }
+  pid_t relay_proc_pid() const;
   const StartRun& run() const { return run_; }
   const JobCommand& command() const { return *command_; }
 
@@ -84,8 +89,11 @@ class RunProcess {
   RunProcess(StartRun run, std::shared_ptr<const JobCommand> command,
              uint64_t number, RunMemory* memory);
 
-  int BecomeWatchdog(const Surroundings& surroundings, pid_t supervisor);
-  int BecomeCommand(const Surroundings& surroundings);
+  bool StartRelay(const Surroundings& surroundings, OutputRelay& output);
+  int BecomeWatchdog(const Surroundings& surroundings, OutputRelay& output,
+                     pid_t supervisor);
+  int BecomeCommand(const Surroundings& surroundings,
+                    const OutputRelay& output);
   std::string CgroupName() const;
   void Wake() const;
 
@@ -96,6 +104,7 @@ class RunProcess {
   RunMemory* const memory_;  // shared with the watchdog
   LockCondition lock_;
   std::optional<ProcessId> watchdog_;  // while it is a child of this process
+  std::optional<ProcessId> relay_;     // likewise
   bool is_result_taken_ = false;
 };
 

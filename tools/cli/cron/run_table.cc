@@ -16,6 +16,10 @@ namespace {
 // A thousand jobs may be due at once, and their locks must be renewed between
 // the forks.
 constexpr int kStartsPerTurnMax = 8;
+// Of one job's finished runs, so that a mailer or a log that hangs cannot use
+// up the processes.
+constexpr size_t kPendingMailsMax = 16;
+constexpr size_t kPendingRelaysMax = 32;
 constexpr absl::Duration kOrphanInterval = absl::Milliseconds(5);
 constexpr absl::Duration kDetachedPollInterval = absl::Milliseconds(100);
 
@@ -70,19 +74,14 @@ void RunTable::Signal(int signal) {
 void RunTable::Detach() {
   is_detached_ = true;
   watchdogs_.clear();
+  relays_.clear();
   for (auto& [job, run] : runs_) run.process->Detach();
 }
 
 RunTable::Events RunTable::Turn() {
   for (int i = 0; i < kStartsPerTurnMax && !waiting_.empty(); ++i) {
-    Entry& run = *waiting_.front();
+    Start(*waiting_.front());
     waiting_.pop_front();
-    run.process->Start(surroundings_);
-    if (const std::optional<ProcessId> watchdog = run.process->watchdog()) {
-      watchdogs_[watchdog->number()] = &run;
-    } else {
-      is_woken_ = true;
-    }
   }
   if (!std::exchange(is_woken_, false) && !has_orphans_ && !is_detached_)
     return {};
@@ -112,10 +111,41 @@ RunTable::Events RunTable::Turn() {
   return std::exchange(events_, {});
 }
 
+void RunTable::Start(Entry& run) {
+  const std::string& job = run.process->run().job;
+  std::vector<ProcessId> pending;
+  for (const auto& [pid, process] : relays_) {
+    if (process->run().job == job && process->is_finished())
+      pending.push_back(*process->relay());
+  }
+  if (pending.size() >= kPendingRelaysMax) {
+    pending.back().Signal(SIGKILL);
+    events_.messages.emplace_back(
+        job, "discarding the output of a run, because nothing reads the log");
+  }
+  bool mails = JobMail::IsWanted(run.process->command());
+  if (pending.size() >= kPendingMailsMax && std::exchange(mails, false)) {
+    events_.messages.emplace_back(
+        job,
+        "this run's output is not mailed, because earlier mails have not been "
+        "sent; check the mailer");
+  }
+  run.process->Start(surroundings_, mails);
+  if (const std::optional<ProcessId> relay = run.process->relay())
+    relays_[relay->number()] = run.process;
+  if (const std::optional<ProcessId> watchdog = run.process->watchdog()) {
+    watchdogs_[watchdog->number()] = &run;
+  } else {
+    is_woken_ = true;
+  }
+}
+
 void RunTable::ReapChildren() {
   int status = 0;
   for (pid_t pid = 0;
        (pid = waitpid(-1, &status, WNOHANG | WUNTRACED | __WALL)) > 0;) {
+    if (!WIFSTOPPED(status) && relays_.contains(pid))
+      relays_.extract(pid).mapped()->NoteRelayReaped();
     const auto found = watchdogs_.find(pid);
     if (found == watchdogs_.end()) continue;
     Entry& run = *found->second;
@@ -141,6 +171,8 @@ void RunTable::KillOrphans() {
   std::set<pid_t> alive;
   for (const auto& [pid, run] : watchdogs_)
     alive.insert(run->process->proc_pid());
+  for (const auto& [pid, process] : relays_)
+    alive.insert(process->relay_proc_pid());
   orphans_.Spare(std::move(alive));
   if (!orphans_.IsEmpty()) return orphans_.Kill(std::nullopt);
   has_orphans_ = false;

@@ -46,17 +46,20 @@ class RunTable {
   Events Turn();
   absl::Duration UntilTurn() const;
   bool has_commands() const;
+  // Output or mail of a run is on its way.
+  bool has_relays() const { return !relays_.empty(); }
   // Processes are left, but only those that nobody is going to end.
   bool has_only_lingerers() const;
 
  private:
   struct Entry {
-    std::unique_ptr<RunProcess> process;
+    std::shared_ptr<RunProcess> process;
     bool needs_lock = true;
     bool is_orphaned = false;  // its watchdog has died
   };
   using Runs = std::multimap<std::string, Entry>;
 
+  void Start(Entry& run);
   void ReapChildren();
   void KillOrphans();
 
@@ -65,6 +68,7 @@ class RunTable {
   Runs runs_;  // by job
   std::deque<Entry*> waiting_;
   std::map<pid_t, Entry*> watchdogs_;
+  std::map<pid_t, std::shared_ptr<RunProcess>> relays_;
   Events events_;
   uint64_t started_ = 0;
   bool is_woken_ = false;

@@ -1,11 +1,15 @@
 #include "tools/cli/cron/zone_table.h"
 
+#include <ctime>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "absl/time/clock.h"
 #include "io/os/escape.h"
 #include "io/os/file_bytes.h"
 #include "tools/cli/client/ask.h"
@@ -45,7 +49,44 @@ absl::StatusOr<absl::TimeZone> LoadZone(const std::string& name) {
                          " lacks the time zones; install tzdata, or use UTC")));
 }
 
+// Abseil takes a TZ that it cannot load for UTC, so the C library is asked.
+bool AgreesWithLocalTime(absl::TimeZone zone) {
+  tzset();
+  for (int week = 0; week < 53; ++week) {
+    const absl::Time time = absl::Now() + absl::Hours(24 * 7 * week);
+    const time_t seconds = absl::ToTimeT(time);
+    tm local = {};
+    localtime_r(&seconds, &local);
+    if (zone.At(time).offset != local.tm_gmtoff) return false;
+  }
+  return true;
+}
+
 }  // namespace
+
+bool IsLocalTimeUtc() { return AgreesWithLocalTime(absl::UTCTimeZone()); }
+
+absl::StatusOr<std::string> FindLocalZone() {
+  if (IsLocalTimeUtc()) return "UTC";
+  std::error_code error;
+  for (const std::string& source :
+       {Environment("TZ"),
+        std::filesystem::read_symlink("/etc/localtime", error).string(),
+        ReadSmallFile("/etc/timezone", "the time zone").value_or("")}) {
+    constexpr absl::string_view kFolder = "zoneinfo/";
+    absl::string_view name =
+        absl::StripPrefix(absl::StripAsciiWhitespace(source), ":");
+    if (const size_t folder = name.find(kFolder); folder != name.npos)
+      name.remove_prefix(folder + kFolder.size());
+    absl::TimeZone zone;
+    if (!absl::StartsWith(name, "/") && name != "localtime" &&
+        absl::LoadTimeZone(name, &zone) && AgreesWithLocalTime(zone)) {
+      return std::string(name);
+    }
+  }
+  return absl::NotFoundError(
+      "cannot find the name of this host's time zone; add --zone NAME");
+}
 
 absl::StatusOr<absl::TimeZone> ZoneTable::Find(const std::string& name) {
   absl::StatusOr<absl::TimeZone> zone = LoadZone(name);

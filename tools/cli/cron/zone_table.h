@@ -9,6 +9,10 @@
 
 namespace cachalot::tools {
 
+bool IsLocalTimeUtc();
+// The name of this host's time zone. Errors: NotFound.
+absl::StatusOr<std::string> FindLocalZone();
+
 // The time zones that a process uses, and the files from which they were
 // loaded.
 class ZoneTable {

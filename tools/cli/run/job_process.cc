@@ -2,10 +2,13 @@
 
 #include <fcntl.h>
 #include <sys/signalfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <cstdlib>
 #include <filesystem>
 #include <system_error>
@@ -114,6 +117,20 @@ void CloseInherited() {
         fd > STDERR_FILENO && fcntl(fd, F_GETFD) == 0) {
       close(fd);
     }
+  }
+}
+
+void CloseAllBut(std::vector<int> kept) {
+  kept.push_back(INT_MAX);
+  std::sort(kept.begin(), kept.end());
+  int first = STDERR_FILENO + 1;
+  for (const int next : kept) {
+    // The call needs Linux 5.9.
+    if (first < next && syscall(SYS_close_range, first, next - 1, 0) != 0) {
+      const int end = std::min(next, getdtablesize());
+      for (int fd = first; fd < end; ++fd) close(fd);
+    }
+    if (next != INT_MAX) first = std::max(first, next + 1);
   }
 }
 

@@ -50,6 +50,9 @@ int Execute(const std::vector<std::string>& command);
 // Closes what this process has inherited besides the standard streams, so that
 // no reader of an inherited pipe waits for it.
 void CloseInherited();
+// Closes every other descriptor but the standard streams. For a child of fork()
+// that does not return to their owners.
+void CloseAllBut(std::vector<int> kept);
 void RedirectToNull(int fd);
 // Both, for all three standard streams.
 void LeaveStandardStreams();

@@ -62,12 +62,12 @@ void StreamThread::Post(std::function<void()> task) {
   if (has_thread_) thread->detach();
 }
 
-void StreamThread::Say(absl::string_view text) {
+void StreamThread::Say(absl::string_view text, bool waits) {
   std::string line = absl::StrCat(kProgram, ": ", text);
   line.resize(std::min<size_t>(line.size(), PIPE_BUF - 1));
-  Post([line = line + '\n'] {
+  Post([line = line + '\n', waits] {
     pollfd fd = {.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
-    if (poll(&fd, 1, 0) <= 0 || fd.revents != POLLOUT) return;
+    if (poll(&fd, 1, waits ? -1 : 0) <= 0 || fd.revents != POLLOUT) return;
     static_cast<void>(write(STDERR_FILENO, line.data(), line.size()) < 0);
   });
 }

@@ -24,8 +24,8 @@ class StreamThread {
   // one tries again. A task is dropped while kTasksMax are waiting.
   void Post(std::function<void()> task);
   // A line on standard error. It is dropped if that is a pipe or terminal
-  // without room.
-  void Say(absl::string_view text);
+  // without room, unless it `waits`, and with it all later tasks.
+  void Say(absl::string_view text, bool waits = false);
   // Waits until all tasks are done, for at most `patience`.
   void Flush(absl::Duration patience);
 

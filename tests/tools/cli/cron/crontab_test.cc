@@ -35,10 +35,10 @@ TEST(CrontabTest, ReadsAFileAsPeopleKeepIt) {
     EXPECT_THAT(backup.options, testing::ElementsAre("--retries", "2"));
     EXPECT_EQ(backup.schedule, "30 2 * * mon-fri");
     EXPECT_EQ(backup.command, "A=b backup --all # weekdays");
-    EXPECT_EQ(*backup.variables,
+    EXPECT_EQ(backup.variables.All(),
               (Variables{{"MAILTO", ""}, {"PATH", "/usr/bin:/bin"}}));
     EXPECT_EQ(crontab.jobs[1].command, "report");
-    EXPECT_EQ(crontab.jobs[1].variables->at("GREETING"), " hello ");
+    EXPECT_EQ(crontab.jobs[1].variables.Get("GREETING"), " hello ");
   }
 }
 
@@ -55,15 +55,46 @@ TEST(CrontabTest, AnIntervalMayHaveSeveralWords) {
   EXPECT_EQ(ParseOnlyJob("@every 1h 30m A=1 b").schedule, "@every 1h 30m");
 }
 
-TEST(CrontabTest, TheNameOfADisabledJobDoesNotPassToTheNext) {
-  EXPECT_EQ(ParseOnlyJob("# cachalot: old\n#@daily old\n@daily new\n").name,
-            "");
+TEST(CrontabTest, ADetachedNameIsNeitherPassedOnNorLost) {
+  const Crontab crontab =
+      Crontab::Parse("# cachalot: old\n#@daily old\n@daily new\n");
+  EXPECT_TRUE(crontab.jobs.empty());
+  EXPECT_EQ(crontab.problems.at(0).line, 1U);
+  EXPECT_EQ(
+      ParseOnlyJob("# cachalot: old\n#@daily old\n# cachalot: new\n@daily new")
+          .name,
+      "new");
+}
+
+TEST(CrontabTest, ASystemCrontabHasAColumnOfUsers) {
+  const Crontab crontab =
+      Crontab::Parse("1 2 * * *\twww-data  a b\n@daily /bin/a b\n@daily a",
+                     CrontabFormat::kSystem);
+  EXPECT_EQ(crontab.jobs.at(0).user, "www-data");
+  EXPECT_EQ(crontab.jobs.at(0).command, "a b");
+  EXPECT_EQ(crontab.problems.size(), 2U);
+}
+
+TEST(CrontabTest, OnlyAStatedFormatHalvesBackslashes) {
+  const std::string line = R"(@daily a\\b)";
+  EXPECT_EQ(ParseOnlyJob(line).command, R"(a\\b)");
+  EXPECT_EQ(Crontab::Parse(line, CrontabFormat::kUser).jobs.at(0).command,
+            R"(a\b)");
+}
+
+TEST(CrontabTest, JobsShareTheValuesOfVariables) {
+  const Crontab crontab = Crontab::Parse("A=1\nB=1\n@daily a\nB=2\n@daily b");
+  const CrontabVariables& first = crontab.jobs.at(0).variables;
+  const CrontabVariables& second = crontab.jobs.at(1).variables;
+  EXPECT_EQ(first.Find("A").value.data(), second.Find("A").value.data());
+  EXPECT_EQ(first.Get("B") + second.Get("B"), "12");
+  EXPECT_NE(first.hash(), second.hash());
+  EXPECT_EQ(ParseOnlyJob("B=2\nA=1\n@daily b").variables.hash(), second.hash());
 }
 
 TEST(CrontabTest, SaysWhatToWriteInstead) {
   for (const auto& [line, advice] :
-       Variables{{"MAILTO=ops", "MAILTO=\"\""},
-                 {"RANDOM_DELAY=30", "--spread"},
+       Variables{{"RANDOM_DELAY=30", "--spread"},
                  {"@reboot start", "elect"},
                  {"0 30 2 * * * backup", "seconds"},
                  {"30 2 * * *", "a schedule and a command"},
@@ -74,18 +105,6 @@ TEST(CrontabTest, SaysWhatToWriteInstead) {
     EXPECT_EQ(crontab.problems[0].line, 2U);
     EXPECT_THAT(crontab.problems[0].text, testing::HasSubstr(advice));
   }
-}
-
-TEST(CrontabTest, AddsDistinctNamesAndChangesNothingElse) {
-  const std::string named =
-      "# cachalot: backup\r\n@daily b\r\n"
-      "# cachalot: backup-2\r\n@daily cd /srv && nice -n 5 ./backup.sh\r\n"
-      "# cachalot: sync\r\n@hourly A=1 python3 /opt/sync.py";
-  EXPECT_EQ(Crontab::AddNames(
-                absl::StrReplaceAll(named, {{"# cachalot: backup-2\r\n", ""},
-                                            {"# cachalot: sync\r\n", ""}})),
-            named);
-  EXPECT_EQ(Crontab::AddNames(named), named);
 }
 
 }  // namespace
