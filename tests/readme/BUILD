@@ -149,6 +149,7 @@ sh_test(
         "//tools:BUILD",
         "//tools:install",
         "//tools/docs",
+        "//tools/install/debian:cachalot-crontab.service",
         "//tools/install/debian:cachalot.service",
         "//tools/install/debian:cachalot.toml",
         "//tools/python",

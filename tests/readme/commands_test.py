@@ -142,14 +142,17 @@ def jobs_survive_a_rolling_restart():
     assert first.path("backed-up").read_text() == "backup\n"
     assert first.run(script("deployment", "docker run")) == "holding the lock\n"
 
-    first.write("old.crontab", block("scheduled-jobs", "CRON_TZ=").text)
+    first.write("old.crontab", block("scheduled-jobs", "send-invoices --due\n30").text)
     listing = block("scheduled-jobs", "--add-names")
-    names = [[line.split()[0] for line in table.splitlines() if not line.startswith("$")]
+    names = [[line.split()[:1] for line in table.splitlines() if not line.startswith("$")]
              for table in (first.run(listing.script()), listing.text)]
     assert names[0] == names[1], names
+    with open("tools/install/debian/cachalot-crontab.service") as unit:
+        start = re.search("ExecStart=/usr/bin/(.*)", unit.read())[1]
     for machine in machines:
-        machine.write("/etc/cachalot/crontab", block("scheduled-jobs", "# cachalot: backup").text)
-        machine.start(re.search("ExecStart=(.*)", block("scheduled-jobs", "[Unit]").text)[1])
+        machine.write("jobs", block("scheduled-jobs", "# cachalot: backup").text)
+        machine.run("install -D -m 644 jobs /etc/cachalot/cron.d/jobs")
+        machine.start(start)
     lock = first.await_true("one runner and two waiters", lambda: [
         lock for lock in holders(first).values() if lock["waiters"] == 2])[0]
     for machine in machines:

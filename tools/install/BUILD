@@ -149,6 +149,7 @@ filegroup(
         "//tools/docs",
         "//tools/docs:pictures",
         "//tools/http:openapi.yaml",
+        "//tools/install/debian:cachalot-crontab.service",
         "//tools/install/debian:cachalot.service",
         "//tools/install/debian:cachalot.toml",
         "//tools/monitor:alerts.yaml",

@@ -36,7 +36,7 @@ build_archive() {
   strip -o "${tree}/cachalot" tools/release/cachalot
   chmod 755 "${tree}/cachalot"
   install -m 644 -t "${tree}" "${notices}" tools/install/cachalot.{1,bash} \
-    tools/install/debian/cachalot.{service,toml} tools/http/openapi.yaml \
+    tools/install/debian/cachalot{.service,.toml,-crontab.service} tools/http/openapi.yaml \
     tools/monitor/{alerts.yaml,dashboard.json}
   tools/install/manual.sh "${tree}/manual"
   tar --sort=name --mtime=@1700000000 --numeric-owner --owner=0 --group=0 -C "${work}" -c "${name}" |

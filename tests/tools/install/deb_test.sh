@@ -99,7 +99,7 @@ copy_machine() {
 former="${1:+$(realpath -e "$1")}"
 package="$(realpath tools/install/debian/cachalot.deb)"
 contents="$(dpkg-deb --contents "${package}")"
-for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot.service \
+for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot{,-crontab}.service \
     usr/{bin/cachalot,include/cachalot/coordinator.h,lib/libcachalot.so.0} \
     usr/share/{man/man1/cachalot.1.gz,bash-completion/completions/cachalot} \
     usr/share/{cachalot/alerts.yaml,doc/cachalot/{copyright,manual/kubernetes.md$}}; do

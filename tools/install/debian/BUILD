@@ -21,6 +21,7 @@ genrule(
 
 exports_files(
     [
+        "cachalot-crontab.service",
         "cachalot.service",
         "cachalot.toml",
     ],

@@ -16,6 +16,7 @@ done
 cd "${work}/source"
 
 cp -r tools/install/debian debian
+mv debian/{,cachalot.}cachalot-crontab.service
 # debhelper would run an executable configuration file.
 chmod a-x debian/control debian/cachalot.*
 cat >debian/changelog <<TEXT
