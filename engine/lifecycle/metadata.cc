@@ -325,13 +325,17 @@ void Metadata::AssumeUnknownGrants(const NodeCore& core) {
 }
 
 Memory Metadata::ForBackup(const NodeCore& core) const {
-  return {.cluster = core.identity.cluster.IsNone() ? memory_.cluster
-                                                    : core.identity.cluster,
-          .session_ttl_max =
-              std::max(FindSessionTtlMax(core), core.options.validity_max),
-          .tokens_seen = FindTokenBound(core),
-          .token_lead = memory_.token_lead,
-          .is_lost = true};
+  Memory backup = {
+      .cluster = core.identity.cluster.IsNone() ? memory_.cluster
+                                                : core.identity.cluster,
+      .session_ttl_max =
+          std::max(FindSessionTtlMax(core), core.options.validity_max),
+      .tokens_seen = FindTokenBound(core),
+      .token_lead = memory_.token_lead,
+      .is_lost = true};
+  for (const Predecessor& lost : core.predecessors)
+    backup.NoteReplaced(lost.cluster);
+  return backup;
 }
 
 const VotingRecord* Metadata::FindPastVotes(const NodeCore& core,

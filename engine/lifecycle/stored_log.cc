@@ -31,7 +31,7 @@ Term LastTermOf(const SavedState& saved) {
 
 Memory DescribeStoredLog(const SavedState& saved, const Memory& memory,
                          const LockTable& table) {
-  return {
+  Memory backup = {
       .cluster = saved.identity.cluster,
       .votes = {.last_term = LastTermOf(saved),
                 .configured_at =
@@ -41,6 +41,11 @@ Memory DescribeStoredLog(const SavedState& saved, const Memory& memory,
                               FencingToken(limits::kTokenFloorMax)),
       .token_lead = memory.token_lead,
       .is_lost = true};
+  for (const PastCluster& before : memory.past) {
+    if (memory.cluster == backup.cluster && memory.HasReplaced(before.cluster))
+      backup.NoteReplaced(before.cluster);
+  }
+  return backup;
 }
 
 }  // namespace

@@ -131,7 +131,8 @@ bool MayRestoreInto(const std::string& directory) {
 
 absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
                                                  absl::string_view cluster_name,
-                                                 const std::string& directory) {
+                                                 const std::string& directory,
+                                                 bool declares_loss) {
   absl::StatusOr<Backup> backup = ReadSnapshotFile(path, cluster_name);
   if (!backup.ok()) return backup.status();
   if (!MayRestoreInto(directory)) return NotEmpty(directory);
@@ -149,6 +150,7 @@ absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
       found.ok()) {
     Memory& memory = found->memory;
     memory.starts = backup->memory.starts;
+    memory.past = backup->memory.past;
     if (!memory.cluster.IsNone() && memory != backup->memory)
       return NotEmpty(directory);
   }
@@ -161,6 +163,7 @@ absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
                                    .SaveAdditions({&change, 1});
   if (!written.ok()) return written;
   Memory& memory = backup->memory;
+  if (declares_loss) memory.DeclareLost();
   memory.starts = (*state)->memory().starts;
   const absl::Status saved = (*state)->Save(memory);
   if (!saved.ok()) return saved;

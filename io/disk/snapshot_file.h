@@ -38,14 +38,15 @@ bool MayRestoreInto(const std::string& directory);
 // Makes `directory` that of a process that founds another cluster in place of
 // the one in the file, with tokens above the one returned. The values wait
 // there, in the file `values`. It can be repeated until an agent has used the
-// directory.
+// directory. `declares_loss`: see Memory::DeclareLost().
 //
 // Errors: FailedPrecondition (of a cluster of another name), AlreadyExists
 // (`directory` has other state), InvalidArgument and DataLoss (no such file, or
 // damaged), and those of StateDir.
 absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
                                                  absl::string_view cluster_name,
-                                                 const std::string& directory);
+                                                 const std::string& directory,
+                                                 bool declares_loss = false);
 
 }  // namespace cachalot
 

@@ -121,6 +121,9 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
       .add_flag("--tokens-only", snapshot.is_tokens_only,
                 "for save: leave out the values")
       ->excludes(from);
+  command.add_flag("--declare-lost", snapshot.declares_loss,
+                   "for restore: if the old cluster still runs or returns, it "
+                   "ends, and its members join the new one");
   command.add_flag("--force", snapshot.is_forced,
                    "for save: discard the former file even if the backup does "
                    "not continue it");
@@ -139,6 +142,8 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
         (line.snapshot.is_tokens_only || !line.snapshot.from.empty())) {
       throw CLI::ValidationError("--from and --tokens-only are for save");
     }
+    if (!restores && line.snapshot.declares_loss)
+      throw CLI::ValidationError("--declare-lost is for restore");
     if (!saves && line.snapshot.is_forced)
       throw CLI::ValidationError("--force is for save");
     if ((saves || restores) && line.client.json)

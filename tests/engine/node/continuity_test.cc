@@ -252,6 +252,27 @@ TEST_F(ContinuityTest, ARecoveryAtACloneEndsNoOriginal) {
   EXPECT_EQ(ValueOf(4, "k"), "new");
 }
 
+TEST_F(ContinuityTest, ARestoreEndsTheOldClusterOnlyIfItDeclaresItLost) {
+  for (const bool declares : {false, true}) {
+    cluster_ = TestCluster();
+    StartMembers(3);
+    Store(1, "k", "saved");
+    Memory memory = cluster_.node(1).MemoryForBackup();
+    cluster_.PendingValuesOf(4).Make() = {memory,
+                                          cluster_.node(1).CollectValues()};
+    Store(1, "k", "later");
+    if (declares) memory.DeclareLost();
+    Isolate({4});
+    edits_[4] = [](NodeOptions& options) { options.founders = {"n4"}; };
+    StartWith(4, {.memory = memory});
+    EXPECT_EQ(ValueOf(4, "k"), "saved");
+    Isolate({});
+    cluster_.Run(absl::Seconds(30));
+    EXPECT_EQ(ValueOf(4, "k"), "saved");
+    EXPECT_EQ(ValueOf(2, "k"), declares ? "saved" : "later");
+  }
+}
+
 TEST_F(ContinuityTest, AMachineThatMovesTakesNoDeclarationAlong) {
   StartMembers(3);
   Store(1, "k", "first");

@@ -68,7 +68,7 @@ absl::StatusOr<FencingToken> RestoreForOwner(
     const SnapshotArguments& arguments) {
   const auto restore = [&arguments] {
     return RestoreSnapshotFile(arguments.file, arguments.cluster,
-                               arguments.directory);
+                               arguments.directory, arguments.declares_loss);
   };
   // With a slash at the end, a symbolic link would be followed.
   std::string path = arguments.directory;

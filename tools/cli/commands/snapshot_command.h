@@ -17,6 +17,7 @@ struct SnapshotArguments {
       from;  // for save: a data directory or journal, in place of an agent
   bool is_tokens_only = false;            // for save
   bool is_forced = false;                 // for save
+  bool declares_loss = false;             // for restore
   std::string cluster = kDefaultCluster;  // unless an agent is asked
 };
 
