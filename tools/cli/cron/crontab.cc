@@ -100,7 +100,7 @@ std::string ParseJob(absl::string_view line, CrontabFormat format,
   job.column += length - line.size();
   absl::string_view command = line;
   if (format == CrontabFormat::kSystem)
-    job.user = std::string(TakeWord(command));
+    job.user = absl::StrCat(TakeWord(command));
   SplitAtPercent(command, format, job);
   if (absl::EqualsIgnoreCase(job.schedule, "@reboot")) {
     return "@reboot concerns one machine; leave the line to cron(8), or run a "
@@ -134,7 +134,7 @@ struct JobHeading {
     // A job that is disabled takes its title with it.
     if (comment.find_first_of("0123456789*@") == 0) title.clear();
     for (const absl::string_view prefix : kTitlePrefixes) {
-      if (absl::ConsumePrefix(&comment, prefix)) title = std::string(comment);
+      if (absl::ConsumePrefix(&comment, prefix)) title = absl::StrCat(comment);
     }
   }
 

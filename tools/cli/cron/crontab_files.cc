@@ -102,7 +102,7 @@ absl::StatusOr<std::string> ReadCrontab(const std::string& path,
   absl::StatusOr<std::string> bytes = ReadBytes(file.get(), size, doing);
   if (!bytes.ok()) return bytes;
   const absl::StatusOr<absl::string_view> text = WithoutByteOrderMark(*bytes);
-  if (text.ok()) return std::string(*text);
+  if (text.ok()) return absl::StrCat(*text);
   return absl::InvalidArgumentError(
       absl::StrCat(doing, ": ", text.status().message()));
 }

@@ -28,7 +28,7 @@ CrontabVariables::Assignment CrontabVariables::Find(
 std::string CrontabVariables::Get(absl::string_view name,
                                   const std::string& otherwise) const {
   const absl::string_view value = Find(name).value;
-  return value.empty() ? otherwise : std::string(value);
+  return value.empty() ? otherwise : absl::StrCat(value);
 }
 
 Variables CrontabVariables::All() const {

@@ -75,7 +75,7 @@ bool AddJobsOfFile(Crontab& crontab, CrontabFormat format,
     }
     JobFlags flags = defaults;
     const CrontabVariables::Assignment variable = job.variables.Find("CRON_TZ");
-    if (!variable.value.empty()) flags.zone = std::string(variable.value);
+    if (!variable.value.empty()) flags.zone = absl::StrCat(variable.value);
     if (!job.options.empty() && !name.starts_with('-')) {
       const absl::Status parsed = parse_flags(job.options, flags);
       if (!parsed.ok())

@@ -81,7 +81,7 @@ absl::StatusOr<std::string> FindLocalZone() {
     absl::TimeZone zone;
     if (!absl::StartsWith(name, "/") && name != "localtime" &&
         absl::LoadTimeZone(name, &zone) && AgreesWithLocalTime(zone)) {
-      return std::string(name);
+      return absl::StrCat(name);
     }
   }
   return absl::NotFoundError(
