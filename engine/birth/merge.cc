@@ -41,6 +41,8 @@ bool Merge::NoteMet(ClusterId cluster, const Contact& contact) {
   const Contact before = is_new ? contact : found->second;
   const bool is_told = is_new || contact.merges != before.merges ||
                        contact.met - before.told >= ReminderInterval();
+  // Whichever cluster was there before has gone over to this one.
+  if (!contact.is_of_ours) NoteMemberAt(contact.address);
   Contact& known = contacts_[cluster];
   known = contact;
   if (known.address.IsNone()) known.address = before.address;

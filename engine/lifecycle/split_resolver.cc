@@ -178,7 +178,8 @@ void SplitResolver::OnClusterMet(NodeCore& core, NodeId from,
   const Merge::Contact* const known = merge_.Find(met.cluster);
   if (known != nullptr && (met.is_chosen || !core.consensus.leads()))
     contact = *known;
-  contact.met = core.now.slow;
+  // An order is no sign that the other cluster still exists.
+  if (known == nullptr || !met.is_chosen) contact.met = core.now.slow;
   contact.is_protected |= met.is_protected;
   NoteContact(core, met.cluster, contact);
   if (!core.consensus.leads()) return;

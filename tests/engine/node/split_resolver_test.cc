@@ -101,6 +101,17 @@ TEST_F(SplitResolverTest, AFollowerCarriesWhatTheTwoLeadersSay) {
   EXPECT_EQ(Observed<SplitOver>().size(), 1);
 }
 
+TEST_F(SplitResolverTest, RepeatedOrdersKeepNoClusterKnown) {
+  Lead();
+  monitor_.NoteLeadership(core_);
+  MeetLedCluster();
+  Pass(Merge::Memory() / 2);
+  resolver_.OrderDissolution(core_, kForeign);
+  Pass(Merge::Memory() / 2);
+  Settle();
+  EXPECT_TRUE(resolver_.merge().contacts().empty());
+}
+
 TEST_F(SplitResolverTest, AHostAnswersOnceItsWelcomeIsCommitted) {
   Lead({2, 3});
   const auto answers = [this](uint64_t welcome) {
