@@ -71,7 +71,9 @@ Departure::Verdict Departure::Decide(NodeCore& core, const Memory& memory,
     return may_go ? Verdict::kGo : Verdict::kStay;
   }
   if (!core.client.closed()) return Verdict::kWait;
-  if (core.consensus.HasAppliedAll() && MayLeave(core, need, monitor)) {
+  // The leader's permission does not depend on what this member has applied.
+  if ((core.consensus.MayGo() || core.consensus.HasAppliedAll()) &&
+      MayLeave(core, need, monitor)) {
     TellOfAbsentMembers(core, need);
     return Verdict::kGo;
   }

@@ -49,6 +49,23 @@ TEST_F(DepartureTest, ALeaderThatGivesTheOnlyVoteAwayNoLongerHasIt) {
   EXPECT_FALSE(core_.HasOnlyVote());
 }
 
+TEST_F(DepartureTest, ALearnerWithPermissionDoesNotApplyItsBacklogFirst) {
+  Follow({2});
+  Receive(2, Append{.term = Term(1),
+                    .previous_index = LogIndex(1),
+                    .previous_term = Term(1),
+                    .commit = LogIndex(2),
+                    .entries = {Entry{.term = Term(1)}}});
+  ASSERT_FALSE(core_.consensus.HasAppliedAll());
+  departure_.Begin(core_, {});
+  core_.client.GiveUp();
+  EXPECT_EQ(Decide(), kWait);
+  Receive(2,
+          LeaveReply{.term = Term(1),
+                     .asked_at = static_cast<uint64_t>(now().nanoseconds())});
+  EXPECT_EQ(Decide(), kGo);
+}
+
 TEST_F(DepartureTest, CompletesAfterTheLastSave) {
   Lead();
   departure_.Part(core_, actions_, /*is_to_be_saved=*/true);
