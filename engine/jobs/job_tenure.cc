@@ -460,7 +460,9 @@ void JobTenure::OnRunEnded(const Context& context, int exit_code, RunEnd end) {
   const auto& [now, job, port] = context;
   if (!is_running()) return;
   const RunPhase phase = std::exchange(phase_, RunPhase::kNone);
-  const bool is_timed_out = phase == RunPhase::kTimedOut;
+  // A run may have succeeded in time while this process was paused. For one
+  // that the order has reached, the driver reports a failure.
+  const bool is_timed_out = phase == RunPhase::kTimedOut && exit_code != 0;
   const bool is_interrupted = exit_code == JobRun::kInterrupted;
   if (is_timed_out && !is_interrupted) exit_code = JobRun::kTimedOut;
   // A run that has lost its lock may have been revoked on purpose. After a

@@ -412,10 +412,20 @@ TEST_F(SchedulerTest, ATimeLimitEndsARunAsAFailure) {
   EXPECT_TRUE(host.ends.empty());
   RunUntil(66);
   EXPECT_THAT(host.ends, Are(kTimeLimit));
-  EndRun(runs.back(), 0);
+  EndRun(runs.back(), 143);
   RunUntil(77);
   EXPECT_EQ(Status().history.at(0).exit_code, JobRun::kTimedOut);
   EXPECT_EQ(Status().current.value().attempt, 2U);
+}
+
+TEST_F(SchedulerTest, ASuccessThatIsReportedAfterTheTimeLimitIsNotRetried) {
+  exit_code.reset();
+  Add({.retries = 1, .time_limit = absl::Seconds(5)});
+  RunUntil(66);
+  EndRun(runs.back(), 0);
+  RunUntil(77);
+  EXPECT_EQ(Status().history.at(0).exit_code, 0);
+  EXPECT_EQ(runs.size(), 1U);
 }
 
 TEST_F(SchedulerTest, ADrainLetsTheRunFinishAndStartsNoOther) {

@@ -50,6 +50,7 @@ struct RunMemory {
   SharedLockEnd revocation;
   std::atomic<uint64_t> signals = 0;  // a bit for each that is to be forwarded
   std::atomic<bool> must_end = false;
+  std::atomic<bool> is_past_limit = false;  // the cause of `must_end`
   std::atomic<bool> is_detached = false;
 
   // Written by the watchdog, the relay and the command's process.
@@ -57,6 +58,7 @@ struct RunMemory {
   std::atomic<pid_t> proc_pid = 0;
   std::atomic<pid_t> relay_proc_pid = 0;
   std::atomic<bool> was_too_late = false;  // to start the command
+  std::atomic<bool> was_ended_at_limit = false;
   std::atomic<bool> lacks_process = false;
   std::atomic<bool> cannot_execute = false;
 };
@@ -153,7 +155,8 @@ void RunProcess::Signal(int signal) {
   Wake();
 }
 
-void RunProcess::End() {
+void RunProcess::End(EndProcesses::Cause cause) {
+  if (cause == EndProcesses::Cause::kTimeLimit) memory_->is_past_limit = true;
   memory_->must_end = true;
   Wake();
 }
@@ -228,7 +231,7 @@ std::optional<RunProcess::Result> RunProcess::TakeResult() {
   if (memory_->was_too_late) return Result{JobRun::kInterrupted};
   if (memory_->lacks_process) return kNoProcess;
   return Result{
-      .exit_code = job.is_timed_out
+      .exit_code = job.is_timed_out || memory_->was_ended_at_limit
                        ? JobRun::kTimedOut
                        : ExitStatus::FromWaitStatus(job.wait_status).value,
       .end = job.is_lost || job.is_interrupted ? RunEnd::kInterrupted
@@ -308,7 +311,11 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
       }
     }
     ForwardSignals(*memory_, watchdog);
-    if (memory_->must_end.exchange(false)) watchdog.End();
+    if (memory_->must_end.exchange(false)) {
+      if (memory_->is_past_limit && !state.has_command_ended)
+        memory_->was_ended_at_limit = true;
+      watchdog.End();
+    }
     watchdog.Turn();
     if (state.is_finished) break;
     if (parent.has_value()) parent->Signal(SIGCHLD);

@@ -52,7 +52,8 @@ class RunProcess {
   // These may precede Start().
   void NoteLease(const LeaseNotice& notice, HolderSession& session);
   void Signal(int signal);  // see Watchdog::Forward()
-  void End();               // SIGTERM for all processes, and later SIGKILL
+  // SIGTERM for all processes, and later SIGKILL.
+  void End(EndProcesses::Cause cause);
   // The watchdog goes on when its parent has exited, and is woken no more.
   void Detach();
 

@@ -61,7 +61,7 @@ void RunTable::End(const EndProcesses& order) {
         order.cause == kExit
             ? process.command().leftovers == Leftovers::kEnd
             : order.cause == kHandOver || process.has_command();
-    if (is_meant) process.End();
+    if (is_meant) process.End(order.cause);
   }
 }
 
