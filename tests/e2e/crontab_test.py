@@ -131,6 +131,13 @@ class RunsTest(CronTest):
             self.assertEqual((cron.wait(PATIENCE_S), len(self.lines("done"))), (143, count), line)
             self.assertIsNone(self.await_job(lambda job: job["last_run"])["next_retry"])
 
+    def test_a_stop_ends_a_helper_that_ignores_its_signal(self):
+        self.program("helper", f"trap '' HUP; echo >> runs; {WAITS}")
+        cron = self.cron("@every 100ms", "./helper & wait")
+        self.await_lines("runs")
+        cron.send_signal(signal.SIGHUP)
+        self.assertEqual(cron.wait(PATIENCE_S), 129)
+
     def test_a_run_that_an_outage_ends_is_not_retried(self):
         self.cron(NEVER_SOON, "echo >> runs; exec sleep 600", "--retries=1", "--ttl=4s")
         self.trigger()

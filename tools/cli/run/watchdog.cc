@@ -243,6 +243,8 @@ void Watchdog::Forward(int signal) {
 
 bool Watchdog::FollowInterruption() {
   if (!state_->is_interrupted) return false;
+  // A shell's background commands ignore SIGINT, and nohup's ignore SIGHUP.
+  if (std::exchange(forwarded_, SIGTERM) != SIGTERM) signalled_.clear();
   const std::set<pid_t> groups = job_.GroupsOfChildren(state_->command);
   for (const pid_t number : groups) {
     const std::optional<ProcessId> group = ProcessId::From(number);
