@@ -56,6 +56,24 @@ std::string SlugOfWord(absl::string_view word) {
   return ToSlug(word.substr(0, word.rfind('.')));
 }
 
+// Empties each quoted value of a variable, and of an option other than a
+// shell's -c.
+std::string WithoutQuotedValues(std::string command) {
+  for (size_t open = 0;
+       (open = command.find_first_of("'\"", open)) != command.npos; ++open) {
+    const absl::string_view before = absl::StripTrailingAsciiWhitespace(
+        absl::string_view(command).substr(0, open));
+    const absl::string_view word =
+        before.substr(before.find_last_of(" \t") + 1);
+    const bool is_option =
+        absl::StartsWith(word, "-") && !absl::EndsWith(word, "c");
+    const size_t close = command.find(command[open], open + 1);
+    if (close != command.npos && (is_option || absl::EndsWith(word, "=")))
+      command.replace(open, close + 1 - open, "=");
+  }
+  return command;
+}
+
 // The program of a simple command, and its first operands. Everybody can read a
 // name, so it omits what follows an option, which may be a password.
 std::string DescribeStep(absl::string_view step) {
@@ -85,8 +103,9 @@ std::string DescribeStep(absl::string_view step) {
 
 std::string DescribeWork(const Crontab::Job& job) {
   if (std::string title = ToSlug(job.title); !title.empty()) return title;
-  const std::string command = absl::StrReplaceAll(
-      job.command, {{"(", ""}, {")", ""}, {"{", ""}, {"}", ""}});
+  const std::string command =
+      absl::StrReplaceAll(WithoutQuotedValues(job.command),
+                          {{"(", ""}, {")", ""}, {"{", ""}, {"}", ""}});
   for (const absl::string_view step :
        absl::StrSplit(command, absl::ByAnyChar(";&|"))) {
     if (std::string stem = DescribeStep(step); !stem.empty()) return stem;

@@ -24,6 +24,8 @@ TEST(MigrationTest, ANameSaysWhatTheJobDoes) {
            {"@daily [ -x /a ] && . /etc/b; (cd /; sweep)", "sweep"},
            {"@daily curl -u me:secret https://me:secret@example.org/secret",
             "curl-example-org"},
+           {"@daily PASSWORD='top secret' pg_dump db", "pg_dump-db"},
+           {"@daily curl -H 'Authorization: Bearer secret'", "curl"},
            {"#Ansible: Rotate the logs\n@daily a", "rotate-the-logs"},
            {"#Ansible: disabled\n#@daily a\n@daily b", "b"},
            {"# Puppet Name: db::dump\nA=1\n@daily a", "db-dump"}}) {
