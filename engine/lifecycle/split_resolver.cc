@@ -27,6 +27,7 @@ constexpr size_t kEndsSeenMax = 8;
 // How often a cluster that does not merge is contacted, so that it stays
 // reported.
 constexpr absl::Duration kVisitInterval = absl::Seconds(2);
+constexpr absl::Duration kMergeTimeMax = absl::Seconds(10);
 
 ClusterId SenderOf(const MergeQuestion& question) { return question.guest; }
 ClusterId SenderOf(const MergeAnswer& answer) { return answer.host; }
@@ -126,8 +127,14 @@ void SplitResolver::NoteContact(NodeCore& core, ClusterId cluster,
   // Not every member has the table that would tell it.
   const Merge::Contact* const known = merge_.Find(cluster);
   contact.is_protected |= known != nullptr && known->is_protected;
-  contact.merges = core.options.on_split != OnSplit::kAlarm &&
-                   !(contact.is_protected && IsProtected(core));
+  // A cluster that merges by rank does not end for a protected one of lower
+  // rank.
+  const bool lasts =
+      known != nullptr &&
+      (!known->merges || core.now.slow - known->told > kMergeTimeMax);
+  const bool stays = lasts ? contact.is_protected || IsProtected(core)
+                           : contact.is_protected && IsProtected(core);
+  contact.merges = core.options.on_split != OnSplit::kAlarm && !stays;
   if (contact.address.IsNone() && known != nullptr)
     contact.address = known->address;
   if (!contact.merges)

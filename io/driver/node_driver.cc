@@ -183,6 +183,7 @@ AgentStatus NodeDriver::Status() {
                  node.client().quarantine_end() - ReadClock().fast);
   }
   for (const auto& [cluster, contact] : node.other_clusters()) {
+    if (node.leader().IsNone()) break;  // this cluster grants nothing
     status.problems.push_back(DescribeSplit({.ours = status.cluster,
                                              .other = cluster,
                                              .address = contact.address,

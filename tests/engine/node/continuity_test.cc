@@ -161,6 +161,20 @@ TEST_F(ContinuityTest, OfTwoClustersWithValuesTheAdministratorEndsEither) {
   }
 }
 
+TEST_F(ContinuityTest, BothReportASplitThatTheRankingCannotEnd) {
+  StartMembers(1);
+  Store(1, "k", "v");
+  on_split_ = OnSplit::kMerge;
+  StartSecondCluster(3);
+  Store(4, "k", "v");
+  Isolate({});
+  cluster_.Run(absl::Seconds(40));
+  for (const int node : {1, 4, 5, 6}) {
+    ASSERT_EQ(cluster_.node(node).other_clusters().size(), 1U) << node;
+    EXPECT_FALSE(cluster_.node(node).other_clusters().begin()->second.merges);
+  }
+}
+
 TEST_F(ContinuityTest, OrdersAtBothClustersLeaveOne) {
   StartMembers(3);
   Store(1, "k", "v");
