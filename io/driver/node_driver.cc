@@ -32,6 +32,24 @@ std::string DescribeMissingFounders(const Node& node) {
       Escape(absl::StrJoin(missing, ", ")));
 }
 
+// Empty unless an earlier process has left a declaration of loss unfinished.
+std::string DescribeUnfinishedRecovery(const Node& node) {
+  const std::optional<Memory>& found = node.options().memory;
+  if (!found.has_value() || found->FindPast(found->cluster) == nullptr)
+    return "";
+  if (node.identity().cluster == found->cluster) {
+    return "the recovery that was ordered here has not happened, because the "
+           "old cluster has resumed first; a restart of this member ends this "
+           "report";
+  }
+  const bool is_waiting = node.memory().cluster == found->cluster &&
+                          !found->votes.ids.empty() &&
+                          node.identity().cluster.IsNone();
+  return is_waiting ? "a restart has interrupted the recovery at this member; "
+                      "run `cachalot recover --yes` again"
+                    : "";
+}
+
 // Why this member may give its cluster up.
 std::string DescribeLoss(const Node& node, const VoterNames& names) {
   const Outage outage = names.Complete(node.FindOutage());
@@ -191,6 +209,10 @@ AgentStatus NodeDriver::Status() {
   }
   if (std::string missing = DescribeMissingFounders(node); !missing.empty()) {
     status.problems.push_back(std::move(missing));
+  }
+  if (std::string recovery = DescribeUnfinishedRecovery(node);
+      !recovery.empty()) {
+    status.problems.push_back(std::move(recovery));
   }
   if (node.is_restoring()) {
     status.problems.emplace_back(

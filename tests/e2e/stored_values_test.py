@@ -5,6 +5,7 @@ import fcntl
 import os
 import pathlib
 import shutil
+import signal
 import sys
 import unittest
 import urllib.request
@@ -71,6 +72,19 @@ class StoredValuesTest(RunbookTest):
         self.assertEqual(values_in(self.backup), {"kept": "n4"})
         await_true("three voters again", lambda: '"deaths":1' in first.run("status").stdout)
         self.assertIn("1 voter remains", output_of(PROGRAM, "leave", "--agent", second.socket))
+
+    def test_a_recovery_that_a_restart_interrupts_is_reported(self):
+        first = self.start_with_value("n1")
+        second = self.start("n2", join=first)
+        second.await_grants()
+        second.words[second.words.index("--birth-delay") + 1] = "1m"
+        second.restart(signal.SIGTERM)
+        await_true("the log", lambda: "n1" in second.run("value", "kept", "--local").stdout)
+        first.__exit__()
+        await_true("the order", lambda: second.run("recover", "--yes").returncode == 0)
+        await_true("its save", (self.folder / "n2" / "values").exists)
+        second.restart(signal.SIGTERM)
+        await_true("the report", lambda: "interrupted the recovery" in second.run("status").stdout)
 
     def test_a_log_stays_until_its_values_can_be_saved(self):
         self.start_with_value("n1").__exit__()
