@@ -150,6 +150,7 @@ TEST(CodecTest, FactsTakeNoMoreThanTheySay) {
               for (const std::string& name : body.founders) {
                 size_max += name.size() + 12;
               }
+              size_max += 24 + 32 * body.predecessors.size();
               const VotingRecord& votes = body.votes;
               size_max += 124 + 16 * (votes.ids.size() + votes.voters.size() +
                                       votes.outgoing.size());
