@@ -47,7 +47,8 @@ TEST_F(AdmissionTest, EachMessageFromItselfOrFromNobodyIsDropped) {
   Join();
   for (const NodeId from : {kSelf, NodeId()}) {
     sender_.from = from;
-    EXPECT_EQ(Classify(kCluster, kSelf), Verdict::kOwnId);
+    EXPECT_EQ(Classify(kCluster, kSelf),
+              from == kSelf ? Verdict::kOwnId : Verdict::kDropped);
   }
 }
 

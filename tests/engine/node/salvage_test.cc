@@ -171,6 +171,9 @@ TEST_F(SalvageTest, AnOldCopyThatHasTakenWritesKeepsThemInAFile) {
   cluster_.Reconnect(1);
   cluster_.Run(absl::Seconds(20));
   EXPECT_FALSE(cluster_.node(1).Diagnose().duplicates.empty()) << "it serves";
+  edits_[1] = [](NodeOptions& options) {
+    options.seeds = {TestCluster::AddressOf(2)};
+  };
   Restart(1);
   EXPECT_THAT(OrphansOf(1), ElementsAre("k=diverged"));
 }
