@@ -140,7 +140,7 @@ TEST(LogObserverTest, EachRecordHasTheFieldsOfItsEvent) {
   }
   // All but lines_lost, survival_changed, still_seeking and those of the
   // network.
-  EXPECT_EQ(seen.size(), 28u + 1 + 13);
+  EXPECT_EQ(seen.size(), 29u + 1 + 13);
 }
 
 TEST(LogObserverTest, SaysWhatHappenedAndWhy) {
