@@ -327,7 +327,7 @@ Answer NodeDriver::Dissolve(absl::string_view into, bool is_confirmed) {
   const absl::StatusOr<DissolutionPlan> plan = PlanDissolution(node(), into);
   if (!plan.ok())
     return {.outcome = Outcome::kRefused,
-            .text = std::string(plan.status().message())};
+            .text = absl::StrCat(plan.status().message())};
   if (is_confirmed) Learn(DissolutionOrdered{plan->into});
   Answer answer = {.outcome = Outcome::kOk,
                    .remaining = DissolutionOrdered::Timeout()};
