@@ -66,7 +66,7 @@ class Pod:
         fields = {"metadata.name": NAMES[number], "status.podIP": self.ip,
                   "metadata.labels['topology.kubernetes.io/zone']": f"zone-{number}"}
         variables = {each["name"]: each.get("value") or fields[each["valueFrom"]["fieldRef"]["fieldPath"]]
-                     for each in container["env"] if each["name"] != "CACHALOT_CLUSTER"}
+                     for each in container["env"]}
 
         def expand(word):
             word = re.sub(r"\$\((\w+)\)", lambda match: variables[match[1]], word)

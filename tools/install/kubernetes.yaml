@@ -95,13 +95,13 @@ spec:
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            # Optional, because volumes that were created without a name refuse one.
-            - name: CACHALOT_CLUSTER
-              valueFrom: {configMapKeyRef: {name: cachalot, key: cluster, optional: true}}
             # Empty unless Kubernetes copies the node's label to the pod.
             - name: CACHALOT_ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
             - {name: CACHALOT_AGENT, value: /var/lib/cachalot/data/agent.sock}
+          # Has CACHALOT_CLUSTER. Optional, because volumes that were created without a name refuse one.
+          envFrom:
+            - configMapRef: {name: cachalot, optional: true}
           startupProbe:
             httpGet: {path: /healthz, port: 7980}
             periodSeconds: 2

@@ -80,7 +80,7 @@ class Pod:
         volume = HOME / f"data-{self.name}"
         volume.mkdir(exist_ok=True)
         self.socket = f"{volume}/data/agent.sock"
-        cluster = shell("kubectl get configmap cachalot -o 'jsonpath={.data.cluster}'")
+        cluster = shell("kubectl get configmap cachalot -o 'jsonpath={.data.CACHALOT_CLUSTER}'")
         words = " ".join([*CONTAINER["args"], f"--cluster={cluster}"])
         for old, new in {
             "$(POD)": self.name,
