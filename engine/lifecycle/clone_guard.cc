@@ -24,6 +24,20 @@ void SendObjection(NodeCore& core, Admission& admission,
                            PushPull{.is_reply = true});
 }
 
+// Whether a member in service accepts that it is outdated. A later process may
+// be its clone, but promises of an earlier one show that its own disk was
+// reverted. Serving on would raise its term, and hide that after its next
+// start.
+bool BelievesObjection(const NodeCore& core, const Witness& witness,
+                       const Envelope& envelope) {
+  const uint64_t start = Witness::ProcessNumber(1, 0);
+  const bool is_reverted =
+      envelope.to_process / start < witness.process() / start;
+  return envelope.from == core.leader() ||
+         (is_reverted &&
+          (core.HasOnlyVote() || core.consensus.IsVoter(envelope.from)));
+}
+
 }  // namespace
 
 CloneGuard::Verdict CloneGuard::Check(NodeCore& core, Witness& witness,
@@ -58,7 +72,7 @@ CloneGuard::Verdict CloneGuard::Check(NodeCore& core, Witness& witness,
       SendObjection(core, admission, envelope, origin);
       break;
     case Witness::Verdict::kReceiverIsOutdated:
-      if (!core.IsInService() || envelope.from == core.leader())
+      if (!core.IsInService() || BelievesObjection(core, witness, envelope))
         return Verdict::kGiveUp;
       break;
   }

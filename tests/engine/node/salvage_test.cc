@@ -169,12 +169,6 @@ TEST_F(SalvageTest, AnOldCopyThatHasTakenWritesKeepsThemInAFile) {
   StartWith(1, copy);
   Store(1, "k", "diverged");
   cluster_.Reconnect(1);
-  cluster_.Run(absl::Seconds(20));
-  EXPECT_FALSE(cluster_.node(1).Diagnose().duplicates.empty()) << "it serves";
-  edits_[1] = [](NodeOptions& options) {
-    options.seeds = {TestCluster::AddressOf(2)};
-  };
-  Restart(1);
   EXPECT_THAT(OrphansOf(1), ElementsAre("k=diverged"));
 }
 
