@@ -213,10 +213,7 @@ mutants(
             "//engine/wire:consensus_codec.cc": ["time_cut_on_the_wire"],
             "//engine/lifecycle:stored_log.cc": ["start_discards_a_given_up_log"],
             "//engine/birth:merge.cc": ["sole_voters_ranked_by_id"],
-            "//engine/lifecycle:split_resolver.cc": [
-                "stored_log_left_for_a_newcomer",
-                "voter_leaves_its_values_behind",
-            ],
+            "//engine/lifecycle:split_resolver.cc": ["stored_log_left_for_a_newcomer"],
             "//engine/lifecycle:clone_guard.cc": ["clone_replaces_its_original"],
             "//engine/lifecycle:cluster_stake.cc": ["stored_values_protect_nothing"],
             "//engine/lifecycle:return_check.cc": ["returning_leader_serves_at_once"],
@@ -381,6 +378,9 @@ mutants(
             "//engine/membership:membership.cc": ["full_list_is_not_readable"],
             "//engine/membership:membership_beliefs.cc": ["refuted_member_accused_again"],
             "//engine/membership:membership_probing.cc": ["suspect_is_not_challenged"],
+        },
+        "//tests/engine/node:continuity_test": {
+            "//engine/lifecycle:split_resolver.cc": ["voter_leaves_its_values_behind"],
         },
         "//tests/engine/node:split_resolver_test": {
             "//engine/lifecycle:cluster_stake.cc": ["merge_puts_tokens_ahead"],
