@@ -58,7 +58,7 @@ class Agent(survey.Agent):
     def await_portable_grants(self):
         def grants():
             with contextlib.suppress(OSError):
-                grant = self.post("acquire", key=self.name, ttl="1s", wait="1s")
+                grant = self.post("acquire", key=self.name, ttl="10s", wait="1s")
                 if "token" in grant:
                     self.post("release", key=self.name, token=grant["token"])
                 return grant.get("portable")

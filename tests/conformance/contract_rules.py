@@ -273,11 +273,13 @@ def a_waiter_that_reconnects_keeps_its_place(world):
 @rule("3.4")
 def a_waiter_does_not_move_to_another_cluster(world):
     own, foreign = world.relay(), world.relay(world.agent(cluster="another"))
+    # A client without a cluster takes the first agent that answers.
+    foreign.is_down = True
     client = world.client(own.address, foreign.address)
     rival = world.hub.post("acquire", key=world.key, ttl="1h")
     waiter = client.request(world.key)
     world.hub.await_waiters(world.key, 1)
-    own.is_down = True
+    own.is_down, foreign.is_down = True, False
     own.cut()
     await_true("it has tried the other", lambda: len(foreign.pairs) > 1 or waiter.future.done())
     expect(not waiter.future.done(), "it was answered by another cluster")

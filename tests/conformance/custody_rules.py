@@ -67,7 +67,7 @@ def the_agent_logs_and_counts_each_lock_that_expires(world, hold):
     held.await_all_free()
 
     def logged():
-        return sorted(re.findall(r"lock_lost: lost ([^ ,]*)", held.agent.log.read_text()))
+        return sorted(re.findall(r"lock_lost: lost (key-[^ ,]*)", held.agent.log.read_text()))
 
     await_true("each loss is logged", lambda: set(logged()) >= set(held.locks))
     expect(logged() == sorted(held.locks), f"the log has {logged()}")
