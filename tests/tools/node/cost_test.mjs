@@ -39,8 +39,12 @@ async function stepsOfPairs(held) {
   const options = { ttlMs: 3600_000 };
   const locks = await Promise.all(times(held, (index) => cluster.acquire(`${index}`, options)));
   takeSteps();
-  for (let count = 0; count < 200; count++) await cluster.withLock("key", {}, () => {});
-  const steps = takeSteps();
+  // The cheapest round, because on a slow machine some include the renewal of the held locks.
+  let steps = Infinity;
+  for (let round = 0; round < 10; round++) {
+    for (let count = 0; count < 20; count++) await cluster.withLock("key", {}, () => {});
+    steps = Math.min(steps, takeSteps());
+  }
   await Promise.all(locks.map((lock) => lock.release()));
   return steps;
 }
