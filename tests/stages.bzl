@@ -1,3 +1,7 @@
-"""The tags of a test that second_stage.sh runs, and //... leaves out."""
+"""Tags that say when a test runs."""
 
+# second_stage.sh runs it, and //... leaves it out.
 SECOND_STAGE = ["manual", "second_stage"]
+
+# It keeps short leases in dozens of processes, which a share of one core cannot.
+ALONE = ["exclusive"]

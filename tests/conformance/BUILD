@@ -1,4 +1,4 @@
-load("//tests:stages.bzl", "SECOND_STAGE")
+load("//tests:stages.bzl", "ALONE", "SECOND_STAGE")
 
 # See README.md.
 filegroup(
@@ -27,7 +27,7 @@ filegroup(
         ":suite",
         "//tests/conformance/adapters/cpp:adapter",
     ] + client,
-    tags = tags,
+    tags = ALONE + tags,
 ) for name, column, client, tags in [
     ("commands", "commands", [], []),
     ("cpp", "C++", [], []),

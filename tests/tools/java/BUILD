@@ -1,4 +1,4 @@
-load("//tests:stages.bzl", "SECOND_STAGE")
+load("//tests:stages.bzl", "ALONE", "SECOND_STAGE")
 
 # Only the second stage installs a JDK.
 [sh_test(
@@ -12,7 +12,7 @@ load("//tests:stages.bzl", "SECOND_STAGE")
         "//tools/java",
     ],
     env = {"CACHALOT_PROGRAM": "tools/cachalot"},
-    tags = SECOND_STAGE,
+    tags = SECOND_STAGE + (ALONE if part == "conformance" else []),
 ) for part, data in [
     ("api", []),
     ("conformance", [

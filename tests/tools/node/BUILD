@@ -1,4 +1,4 @@
-load("//tests:stages.bzl", "SECOND_STAGE")
+load("//tests:stages.bzl", "ALONE", "SECOND_STAGE")
 
 # TypeScript and ESLint come from the npm registry.
 sh_test(
@@ -13,5 +13,5 @@ sh_test(
         "//tools/node",
     ],
     env = {"CACHALOT_PROGRAM": "tools/cachalot"},
-    tags = SECOND_STAGE + ["requires-network"],
+    tags = SECOND_STAGE + ALONE + ["requires-network"],
 )
