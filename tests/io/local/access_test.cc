@@ -242,21 +242,22 @@ TEST_F(RemoteTest, ClientsThatDoNotReadAreBoundedTogether) {
               Outcome::kOk);
     greedy.push_back(Connect("web-2"));
   }
-  // Few replies of 50 KB, so that they pile up before the kernel ends these
-  // connections by itself.
-  for (const auto& client : greedy) {
-    for (int i = 0; i < 300; ++i) {
-      client->Send({.operation = kGet,
-                    .lock = {.key = "jobs/a"},
-                    .with_events = true,
-                    .is_local = true});
+  // Each reply has 50 KB. The clients read a few, because the kernel ends a
+  // connection that takes nothing for some seconds.
+  for (int round = 0;
+       web_->Call({}, kPatience).value().status->measures.clients_refused == 0;
+       ++round) {
+    ASSERT_LT(round, 40);
+    for (const auto& client : greedy) {
+      for (int i = 0; i < 30; ++i) {
+        client->Send({.operation = kGet,
+                      .lock = {.key = "jobs/a"},
+                      .with_events = true,
+                      .is_local = true});
+      }
+      client->Flush(kPatience).IgnoreError();
+      for (int i = 0; i < 5; ++i) client->Receive(kPatience).IgnoreError();
     }
-    client->Flush(absl::ZeroDuration()).IgnoreError();
-  }
-  const WaitDeadline end = WaitDeadline::After(kPatience);
-  while (web_->Call({}, kPatience).value().status->measures.clients_refused ==
-         0) {
-    ASSERT_FALSE(end.has_passed());
   }
 }
 
