@@ -177,6 +177,19 @@ uint64_t ParseCommandHash(absl::string_view line, FencingToken token) {
              : 0;
 }
 
+// "TOKEN FINGERPRINT OFFSET", which counts under the same condition.
+std::optional<ScheduleNote> ParseScheduleNote(absl::string_view line,
+                                              FencingToken token) {
+  const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
+  ScheduleNote note;
+  if (words.size() != 3 || words[0] != token.ToString() ||
+      !FromField(words[1], note.fingerprint) ||
+      !FromField(words[2], note.utc_offset)) {
+    return std::nullopt;
+  }
+  return note;
+}
+
 // "TIME COMMAND HOST".
 std::optional<JobConflict> ParseConflict(absl::string_view line) {
   const std::vector<absl::string_view> words =
@@ -224,6 +237,8 @@ JobStatus JobStatus::Parse(absl::string_view text) {
   VisitStatusFields(status, take);
   take("dropped", status.dropped);
   status.command = ParseCommandHash(take_text("command"), status.token);
+  status.schedule_note =
+      ParseScheduleNote(take_text("schedule-note"), status.token);
   status.conflict = ParseConflict(take_text("conflict"));
   for (size_t i = 0; i < kHistoryMax; ++i) {
     if (std::optional<JobRun> run = ParsePastRun(take_text(NameOfPastRun(i))))
@@ -269,6 +284,11 @@ std::string JobStatus::ToString() const {
   if (dropped != 0) add("dropped", dropped);
   if (command != 0)
     add("command", absl::StrCat(token.ToString(), " ", command));
+  if (schedule_note.has_value()) {
+    add("schedule-note",
+        absl::StrCat(token.ToString(), " ", schedule_note->fingerprint, " ",
+                     schedule_note->utc_offset));
+  }
   if (conflict.has_value()) {
     add("conflict", absl::StrCat(ToField(conflict->noted_at), " ",
                                  conflict->command, " ", conflict->host));

@@ -59,6 +59,14 @@ struct JobConflict {
   friend bool operator==(const JobConflict&, const JobConflict&) = default;
 };
 
+// Lets a successor rebuild a schedule without loading its time zone.
+struct ScheduleNote {
+  uint64_t fingerprint = 0;
+  int utc_offset = 0;  // in seconds, at the next tick
+
+  friend bool operator==(const ScheduleNote&, const ScheduleNote&) = default;
+};
+
 // What operators see of a scheduled job, and what they have ordered. Ticks do
 // not depend on it: they are recorded in the job's own lock.
 //
@@ -86,6 +94,7 @@ struct JobStatus {
   std::string host;
   std::string schedule;
   std::string zone;
+  std::optional<ScheduleNote> schedule_note;
   std::optional<absl::Duration> alert_after;
   std::optional<absl::Time> next_tick;
   std::optional<JobRun> current;

@@ -146,12 +146,16 @@ void JobTenure::FollowPredecessor(const Context& context) {
       status_.TakePredecessor();
   if (!former.has_value()) return;
   std::optional<absl::Time> next = former->next_tick;
-  if (next.has_value()) *next -= job.delay();
   if (plan_.is_of_other_schedule()) {
-    plan_.Identify(former->schedule, next);
+    if (!plan_.Identify(former->schedule, former->note) && next.has_value() &&
+        *next > inherited_record_ && *next <= now.wall &&
+        *next < plan_.next()) {
+      status_.Drop({*next, *next, 1}, JobDrop::kChanged, port);
+    }
     if (state_ == State::kConfirming) Enter(State::kIdle);
     return Describe(context);
   }
+  if (next.has_value()) *next -= job.delay();
   if (!next.has_value() || *next < absl::UnixEpoch() ||
       former->schedule != job.schedule.text() ||
       inherited_record_ > now.wall + kClockErrorMax) {
@@ -262,11 +266,22 @@ std::optional<absl::Time> JobTenure::FindRetryTime(const Context& context) {
 
 void JobTenure::DropMissed(const Context& context, const JobDrop& ticks) {
   const JobRun* const last = status_.status().last();
-  const bool overlaps =
-      last != nullptr && last->duration.has_value() &&
-      last->start + *last->duration >= ticks.first + context.job.delay();
-  status_.Drop(ticks, overlaps ? JobDrop::kOverlap : JobDrop::kMissed,
-               context.port);
+  const absl::Time busy_until =
+      last != nullptr && last->duration.has_value()
+          ? last->start + *last->duration - context.job.delay()
+          : absl::InfinitePast();
+  if (ticks.count == 0 || busy_until < ticks.first)
+    return status_.Drop(ticks, JobDrop::kMissed, context.port);
+  JobDrop during = ticks;
+  JobDrop after = plan_.Between(busy_until, ticks.last);
+  // Across an edit, `ticks` were counted by another schedule.
+  after.count = std::min(after.count, ticks.count - 1);
+  if (after.count > 0) {
+    during.count -= after.count;
+    during.last = std::max(ticks.first, context.job.schedule.UpTo(busy_until));
+  }
+  status_.Drop(during, JobDrop::kOverlap, context.port);
+  status_.Drop(after, JobDrop::kMissed, context.port);
 }
 
 void JobTenure::Describe(const Context& context) {

@@ -44,6 +44,13 @@ void StatusKeeper::Describe(const JobOptions& job, absl::Time next_tick) {
   DescribeCommand(job.command);
   set(own_.schedule, job.schedule.text());
   set(own_.zone, job.schedule.zone_name());
+  if (job.schedule.zone() == absl::UTCTimeZone()) {
+    set(own_.schedule_note, std::nullopt);
+  } else {
+    set(own_.schedule_note,
+        ScheduleNote{job.schedule.Fingerprint(),
+                     job.schedule.zone().At(next_tick - job.delay()).offset});
+  }
   set(own_.next_tick, std::optional(next_tick));
   set(own_.alert_after, job.policy.alert_after > absl::ZeroDuration()
                             ? std::optional(job.policy.alert_after)
@@ -197,7 +204,7 @@ void StatusKeeper::OnLocked(const JobTime& now, JobStatus&& stored,
 }
 
 void StatusKeeper::Inherit(JobStatus stored, JobPort& port) {
-  predecessor_ = {stored.schedule, stored.next_tick};
+  predecessor_ = {stored.schedule, stored.next_tick, stored.schedule_note};
   if (stored.current.has_value()) {
     const JobRun& run = *stored.current;
     port.Trace(job_, absl::StrCat(NameRun(run.tick, run.attempt),

@@ -35,6 +35,7 @@ class StatusKeeper {
   struct Predecessor {
     std::string schedule;
     std::optional<absl::Time> next_tick;
+    std::optional<ScheduleNote> note;
   };
 
   StatusKeeper(const std::string& job, FencingToken token, std::string host);

@@ -18,8 +18,12 @@ absl::Duration FingerprintIn(absl::Time record) {
   return (record - absl::UnixEpoch()) % absl::Milliseconds(1);
 }
 
+absl::Duration ShortenFingerprint(uint64_t fingerprint) {
+  return absl::Nanoseconds(1 + fingerprint % 999'999);
+}
+
 absl::Duration FingerprintOf(const CronSchedule& schedule) {
-  return absl::Nanoseconds(1 + schedule.Fingerprint() % 999'999);
+  return ShortenFingerprint(schedule.Fingerprint());
 }
 
 // The first tick of both in (`after`, `through`].
@@ -73,24 +77,25 @@ void TickPlan::NoteChange(absl::Time now) {
   MoveTo(last_);
 }
 
-void TickPlan::Identify(absl::string_view schedule,
-                        std::optional<absl::Time> next) {
-  if (!is_of_other_schedule_ || eras_.empty()) return;
-  // Loading another time zone would be I/O.
-  for (const absl::TimeZone zone : {schedule_.zone(), absl::UTCTimeZone()}) {
+bool TickPlan::Identify(absl::string_view schedule,
+                        const std::optional<ScheduleNote>& note) {
+  const auto adopt = [&](absl::TimeZone zone,
+                         std::optional<uint64_t> fingerprint) {
     const absl::StatusOr<CronSchedule> former =
         CronSchedule::Parse(schedule, zone);
-    if (!former.ok() || FingerprintOf(*former) != FingerprintIn(last_))
-      continue;
+    if (!former.ok() || ShortenFingerprint(fingerprint.value_or(
+                            former->Fingerprint())) != FingerprintIn(last_))
+      return false;
     eras_.front().schedule = *former;
-    return MoveTo(last_);
-  }
-  if (!next.has_value() || *next > eras_.front().until || *next <= last_ ||
-      schedule_.UpTo(*next) != *next) {
-    return;
-  }
-  eras_.front().schedule = schedule_;
-  MoveTo(*next - absl::Nanoseconds(1));
+    MoveTo(last_);
+    return true;
+  };
+  if (!is_of_other_schedule_ || eras_.empty()) return false;
+  // Loading another time zone would be I/O.
+  return adopt(schedule_.zone(), std::nullopt) ||
+         adopt(absl::UTCTimeZone(), std::nullopt) ||
+         (note.has_value() &&
+          adopt(absl::FixedTimeZone(note->utc_offset), note->fingerprint));
 }
 
 std::optional<absl::Time> TickPlan::FindRestart(absl::Time now) const {

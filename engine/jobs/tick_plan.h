@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "engine/jobs/cron_schedule.h"
 #include "engine/jobs/job_drop.h"
+#include "engine/jobs/job_status.h"
 
 namespace cachalot {
 
@@ -28,8 +29,10 @@ class TickPlan {
   // The record is of a schedule that has applied until `now`. No tick is known
   // to be shared until Identify().
   void NoteChange(absl::Time now);
-  // The former runner has reported this schedule and next tick.
-  void Identify(absl::string_view schedule, std::optional<absl::Time> next);
+  // The former runner has reported this schedule. False if it cannot be shown
+  // to be that of the record.
+  bool Identify(absl::string_view schedule,
+                const std::optional<ScheduleNote>& note);
 
   // The time from which ticks count, if the record is missing, too far ahead or
   // of another schedule. It must be recorded before any tick.

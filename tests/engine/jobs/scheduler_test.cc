@@ -540,6 +540,27 @@ TEST_F(SchedulerTest, AnEditOfTheZoneKeepsASharedTick) {
   EXPECT_THAT(Ticks(), Are(60));
 }
 
+TEST_F(SchedulerTest, AnEditOfZoneSpreadAndScheduleAccountsForEachTick) {
+  const absl::TimeZone zone = absl::FixedTimeZone(1800);
+  Stop(AddHost({{"job",
+                 CronSchedule::Parse("31-33 * * * *", zone).value(),
+                 {.spread = absl::Seconds(20)}}}));
+  RunUntil(250);
+  Add({}, "3-4 * * * *");
+  EXPECT_THAT(Ticks(), Are(180));
+  EXPECT_EQ(Status().dropped, 2U);
+}
+
+TEST_F(SchedulerTest, TheDueTickOfAnUnknownScheduleIsReported) {
+  const absl::TimeZone zone = absl::FixedTimeZone(1800);
+  Stop(AddHost({{"job", CronSchedule::Parse("* * * * *", zone).value()}}));
+  // As after a runner of 0.11.0, which keeps the lines of its predecessor.
+  Value("cron/job#status").insert(0, "token: 99\n");
+  RunUntil(61);
+  Add({}, "@daily");
+  EXPECT_THAT(Drops(), Are("60/1 x1 changed"));
+}
+
 TEST_F(SchedulerTest, AnEditKeepsADelayedTickAndARetry) {
   exit_code = 1;
   const JobPolicy policy = {.retries = 1, .spread = absl::Hours(1)};
@@ -564,6 +585,17 @@ TEST_F(SchedulerTest, TicksDuringARunAreDroppedWithTheirReason) {
       host.traces,
       Are(HasSubstr("started on host1"), HasSubstr("succeeded after 3m10s"),
           HasSubstr("had not ended"), HasSubstr("started")));
+}
+
+TEST_F(SchedulerTest, TicksOfAnOutageAfterALongRunAreNoOverlap) {
+  exit_code.reset();
+  Host& host = Add();
+  RunUntil(130);
+  Stop(host, absl::Minutes(1));
+  EndRun(runs.back(), 0);
+  RunUntil(310);
+  Add();
+  EXPECT_THAT(Drops(), Are("180/1 x2 missed", "120/1 x1 overlap"));
 }
 
 TEST_F(SchedulerTest, SkippedTicksAreCountedOnce) {
