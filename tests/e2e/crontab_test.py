@@ -291,6 +291,14 @@ class CrontabTest(CronTest):
         self.await_lines("edited", 2)
         self.assertEqual((len(self.lines("runs")), len(self.lines("done"))), (1, 1))
 
+    def test_a_killed_runner_kills_the_work_inside_a_shell(self):
+        work = self.program("work", "trap 'echo >> told; exit' TERM; echo $$ >> runs; " + WAITS)
+        runner = self.cron("@every 100ms", f"{work} 2>/dev/null; true")
+        pid, = self.await_lines("runs")
+        runner.kill()
+        await_true("the end of the work", lambda: not os.path.exists(f"/proc/{pid}"))
+        self.assertEqual(self.lines("told"), [])
+
     def test_a_killed_watchdog_ends_only_its_own_run(self):
         script = "setsid sleep 600 & echo $PPID $! >> {}; wait"
         self.file.write_text("".join(

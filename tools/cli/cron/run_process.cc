@@ -306,7 +306,9 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
       streams.Post(LeaveStandardStreams);
       // Nobody renews the lock any more.
       if (!memory_->is_detached) {
-        watchdog.KillCommand();
+        // The whole group, because the command may be a shell around the work.
+        if (const auto command = state.LiveCommand())
+          command->SignalGroup(SIGKILL);
         memory_->must_end = true;
       }
     }
