@@ -89,6 +89,16 @@ class SystemTest(CronTest):
         crontab.kill()
         self.await_job(lambda job: job["state"] == "no-runner")
 
+    def test_a_stop_waits_for_a_delivery_in_the_background(self):
+        self.program("sendmail", f"cd {self.home}; (echo > queued; sleep 1; echo sent > mail) &")
+        self.add("a", "@yearly root echo hello", "MAILTO=ops")
+        crontab = self.start()
+        self.trigger()
+        self.await_lines("queued")
+        crontab.terminate()
+        crontab.wait(PATIENCE_S)
+        self.assertEqual(self.lines("mail"), ["sent"])
+
     def test_a_mailer_that_fails_is_logged(self):
         self.program("sendmail", "exit 75")
         self.add("a", "@every 200ms root echo hello", "MAILTO=ops")

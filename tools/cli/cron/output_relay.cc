@@ -91,6 +91,8 @@ void OutputRelay::Run(int signal_fd) {
   setsid();
   BlockAllSignals();
   prctl(PR_SET_NAME, "cachalot-output");
+  // A mailer may deliver from a process that it leaves behind.
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
   std::vector<int> kept = {signal_fd};
   for (Pipe& pipe : pipes_) {
     pipe.writer.Close();
