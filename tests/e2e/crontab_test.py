@@ -326,6 +326,10 @@ class CrontabTest(CronTest):
         self.assertEqual(result.returncode, 0)
         self.assertRegex(result.stdout, r"\nleap .* Asia/Tokyo( +\d{4}-02-29 00:00:00 JST){3}\n")
 
+    def test_a_migration_warns_of_a_zone_that_cron_has_ignored(self):
+        result = self.check("CRON_TZ=Asia/Tokyo\n@daily true\n", "--add-names")
+        self.assertIn(":1: warning: CRON_TZ applies here", result.stderr)
+
     def test_a_check_names_every_bad_line(self):
         result = self.check(
             "@daily /bin/backup\n"

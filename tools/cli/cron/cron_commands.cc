@@ -72,6 +72,15 @@ absl::StatusOr<std::string> MigrateFile(const CronArguments& cron) {
   Crontab crontab = Crontab::Parse(*text, cron.format);
   for (const auto& [line, problem] : crontab.problems)
     Complain(absl::StrCat(Escape(cron.file), ":", line, ": ", problem));
+  for (const Crontab::Variable& variable : crontab.variables) {
+    if (variable.name != "CRON_TZ" || crontab.jobs.empty() ||
+        !crontab.jobs.front().name.empty())
+      continue;
+    Complain(
+        absl::StrCat(Escape(cron.file), ":", variable.line,
+                     ": warning: CRON_TZ applies here, but Debian's cron "
+                     "ignores it; to keep those hours, remove the line first"));
+  }
   absl::StatusOr<std::string> zone = "";
   if (NeedsZone(crontab)) {
     zone = cron.flags.zone.has_value() ? *cron.flags.zone : FindLocalZone();

@@ -85,6 +85,7 @@ void SplitAtPercent(absl::string_view text, CrontabFormat format,
       job.input.push_back('\n');
     }
   }
+  job.has_input = part == &job.input;
   if (!job.input.empty() && job.input.back() != '\n') job.input.push_back('\n');
 }
 

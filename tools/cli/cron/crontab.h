@@ -32,6 +32,7 @@ struct Crontab {
     std::string user;            // of a system crontab
     std::string command;         // for the shell
     std::string input;           // what follows a "%"
+    bool has_input = false;      // which may be empty
     CrontabVariables variables;  // that are set above it
   };
   struct Variable {

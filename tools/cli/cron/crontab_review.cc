@@ -29,6 +29,7 @@ constexpr absl::string_view kShellWords[] = {
     "ulimit", "umask", "unset",   "until", "wait", "while"};
 constexpr absl::string_view kBashisms[] = {"&>", "|&",      "[[ ",     "<<<",
                                            "<(", "$RANDOM", " source "};
+constexpr absl::string_view kOtherAmpersands[] = {"&&", ">&", "<&", "&>", "|&"};
 
 bool IsFolder(const std::string& path) {
   std::error_code error;
@@ -42,6 +43,29 @@ bool MayBeginWithUser(const Crontab::Job& job) {
   return first.find_first_of("/=;([") == first.npos && first != "." &&
          first != "{" && !absl::c_linear_search(kShellWords, first) &&
          !rest.empty() && !absl::StrContains("-<>|&;", rest[0]);
+}
+
+// Whether the shell finds the operator & in it, and no `wait` after that.
+bool LeavesBackgroundWork(absl::string_view command) {
+  char quote = 0;
+  for (size_t i = 0; i < command.size(); ++i) {
+    const absl::string_view pair = command.substr(i, 2);
+    if (command[i] == '\\' && quote != '\'') {
+      ++i;
+    } else if (quote != 0) {
+      if (command[i] == quote) quote = 0;
+    } else if (command[i] == '\'' || command[i] == '"') {
+      quote = command[i];
+    } else if (pair == " #" || pair == "\t#") {
+      break;
+    } else if (absl::c_linear_search(kOtherAmpersands, pair)) {
+      i += pair.size() - 1;
+    } else if (command[i] == '&' &&
+               !absl::StrContains(command.substr(i), " wait")) {
+      return true;
+    }
+  }
+  return false;
 }
 
 class CrontabReview {
@@ -187,14 +211,14 @@ class CrontabReview {
 
   void CheckSyntax(const Crontab::Job& job) {
     const std::string command = " " + job.command;
-    if (!job.input.empty())
+    if (job.has_input)
       Warn(
           "% ends the command, and the rest is its input; write \\% for a "
           "percent sign");
-    if (command.ends_with('&'))
+    if (LeavesBackgroundWork(command))
       Warn(
           "with & the run ends at once, and its work can overlap the next; "
-          "remove the &");
+          "remove or quote the &");
     if (command.ends_with('\\'))
       Warn("a backslash does not continue a line; join the lines");
     if (format_ == CrontabFormat::kUnstated &&
