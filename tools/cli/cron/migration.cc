@@ -82,6 +82,8 @@ std::string DescribeStep(absl::string_view step) {
   for (const absl::string_view word :
        absl::StrSplit(step.substr(0, step.find_first_of("<>#")),
                       absl::ByAnyChar(" \t'\""), absl::SkipEmpty())) {
+    if (parts.size() == 1 && parts[0] == "run-parts" && word[0] == '/')
+      return ToSlug(absl::StrCat("run-parts", word));
     const bool is_url = absl::StrContains(word, "://");
     const bool is_value = std::exchange(follows_option, word[0] == '-');
     if (word[0] == '-' || absl::EndsWith(word, ".lock") ||
@@ -113,17 +115,9 @@ std::string DescribeWork(const Crontab::Job& job) {
   return "job";
 }
 
-// Includes the directory, and the variables that the command names.
 uint64_t HashWork(const Crontab::Job& job) {
-  uint64_t hash =
-      Checksum(absl::StrCat(job.user, "\n", job.command, "\n", job.input));
-  std::set<absl::string_view> names = {"HOME"};
-  for (const absl::string_view rest :
-       absl::StrSplit(job.command, absl::ByAnyChar("${")))
-    names.insert(rest.substr(0, rest.find_first_not_of(kIdentifierLetters)));
-  for (const absl::string_view name : names)
-    hash = Checksum(absl::StrCat(hash, job.variables.Find(name).value));
-  return hash;
+  return Checksum(absl::StrCat(job.user, "\n", job.command, "\n", job.input,
+                               "\n", job.variables.hash()));
 }
 
 }  // namespace

@@ -26,6 +26,8 @@ TEST(MigrationTest, ANameSaysWhatTheJobDoes) {
             "curl-example-org"},
            {"@daily PASSWORD='top secret' pg_dump db", "pg_dump-db"},
            {"@daily curl -H 'Authorization: Bearer secret'", "curl"},
+           {"@daily cd / && run-parts --report /etc/cron.daily",
+            "run-parts-etc-cron-daily"},
            {"#Ansible: Rotate the logs\n@daily a", "rotate-the-logs"},
            {"#Ansible: disabled\n#@daily a\n@daily b", "b"},
            {"# Puppet Name: db::dump\nA=1\n@daily a", "db-dump"}}) {
@@ -38,7 +40,7 @@ TEST(MigrationTest, DifferentJobsOfDifferentFilesGetDifferentNames) {
   for (const char* const text :
        {"@daily cd /a; ./task", "@daily cd /b; ./task", "@hourly cd /b; ./task",
         "HOME=/a\n@daily ./task", "HOME=/b\n@daily ./task",
-        "D=a\n@daily ${D}/task", "D=b\n@daily ${D}/task"}) {
+        "STAGE=a\n@daily ./task", "STAGE=b\n@daily ./task"}) {
     EXPECT_TRUE(names.insert(NameOf(text)).second) << text;
   }
 }
