@@ -93,6 +93,9 @@ class PageTest(unittest.TestCase):
 
     def move_to(self, x, y):
         """Moves to a point of the canvas, relative to its upper left corner."""
+        # The point may be scrolled out of view.
+        self.ask(f"(box => box.scrollTo(0, {y} - box.clientHeight / 2))"
+                 "(document.getElementById('lanes').parentElement)")
         # Selenium's own offsets are from the middle of what is in view, which is
         # less than the canvas if there are many lanes.
         left, top = self.ask(
