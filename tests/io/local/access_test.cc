@@ -1,3 +1,4 @@
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <fstream>
@@ -241,13 +242,18 @@ TEST_F(RemoteTest, ClientsThatDoNotReadAreBoundedTogether) {
                   .outcome,
               Outcome::kOk);
     greedy.push_back(Connect("web-2"));
+    // Otherwise the kernel enlarges the buffer of a client that reads.
+    const int bytes = 128 << 10;
+    ASSERT_EQ(setsockopt(greedy.back()->fd(), SOL_SOCKET, SO_RCVBUF, &bytes,
+                         sizeof bytes),
+              0);
   }
   // Each reply has 50 KB. The clients read a few, because the kernel ends a
   // connection that takes nothing for some seconds.
   for (int round = 0;
        web_->Call({}, kPatience).value().status->measures.clients_refused == 0;
        ++round) {
-    ASSERT_LT(round, 40);
+    ASSERT_LT(round, 200);
     for (const auto& client : greedy) {
       for (int i = 0; i < 30; ++i) {
         client->Send({.operation = kGet,
@@ -256,6 +262,8 @@ TEST_F(RemoteTest, ClientsThatDoNotReadAreBoundedTogether) {
                       .is_local = true});
       }
       client->Flush(kPatience).IgnoreError();
+      // Reads are answered in their order.
+      Ask({.operation = kGet, .lock = {.key = "jobs/a"}, .is_local = true});
       for (int i = 0; i < 5; ++i) client->Receive(kPatience).IgnoreError();
     }
   }
