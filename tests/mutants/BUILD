@@ -202,7 +202,6 @@ mutants(
             ],
             "//engine/requests:request_router.cc": [
                 "promise_longer_than_is_remembered",
-                "resumed_log_keeps_its_tokens",
                 "revocation_waits_for_the_lease",
                 "validity_beyond_the_limit",
                 "writes_of_two_holders_compared",
@@ -214,13 +213,6 @@ mutants(
             "//engine/lifecycle:stored_log.cc": ["start_discards_a_given_up_log"],
             "//engine/birth:merge.cc": ["sole_voters_ranked_by_id"],
             "//engine/lifecycle:split_resolver.cc": ["stored_log_left_for_a_newcomer"],
-            "//engine/lifecycle:clone_guard.cc": ["clone_replaces_its_original"],
-            "//engine/lifecycle:cluster_stake.cc": ["stored_values_protect_nothing"],
-            "//engine/lifecycle:return_check.cc": ["returning_leader_serves_at_once"],
-            "//engine/lifecycle:successor_claims.cc": [
-                "recovered_clone_is_believed",
-                "successor_is_not_recognized",
-            ],
         },
         "//tests/engine/birth:birth_test": {
             "//engine/birth:birth.cc": [
@@ -378,6 +370,16 @@ mutants(
             "//engine/membership:membership.cc": ["full_list_is_not_readable"],
             "//engine/membership:membership_beliefs.cc": ["refuted_member_accused_again"],
             "//engine/membership:membership_probing.cc": ["suspect_is_not_challenged"],
+        },
+        "//tests/sim/run:disasters_test": {
+            "//engine/lifecycle:clone_guard.cc": ["clone_replaces_its_original"],
+            "//engine/lifecycle:cluster_stake.cc": ["stored_values_protect_nothing"],
+            "//engine/lifecycle:return_check.cc": ["returning_leader_serves_at_once"],
+            "//engine/lifecycle:successor_claims.cc": [
+                "recovered_clone_is_believed",
+                "successor_is_not_recognized",
+            ],
+            "//engine/requests:request_router.cc": ["resumed_log_keeps_its_tokens"],
         },
         "//tests/engine/node:continuity_test": {
             "//engine/lifecycle:split_resolver.cc": ["voter_leaves_its_values_behind"],
