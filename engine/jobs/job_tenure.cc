@@ -40,6 +40,17 @@ void Say(const JobTenure::Context& context, const auto&... words) {
       {context.job.name, absl::StrCat(words...)});
 }
 
+void TraceUnstarted(const JobTenure::Context& context, absl::Time tick,
+                    uint32_t attempt, uint64_t count = 1) {
+  context.port.Trace(
+      context.job.name,
+      absl::StrCat(
+          NameRun(tick, attempt),
+          count > 1 ? absl::StrCat(" (with ", count - 1, " more)") : "",
+          " did not start here, and is dropped unless the next runner starts "
+          "it"));
+}
+
 }  // namespace
 
 JobTenure::JobTenure(const Context& context, const std::string& host,
@@ -528,16 +539,13 @@ void JobTenure::Resign(const Context& context, absl::string_view why) {
   End(context, {.pause = pause});
 }
 
-// A retry needs no report, because it stays in the status.
+// A retry stays in the status, and StepEnding() reports it.
 void JobTenure::ReportUnstarted(const Context& context) {
   if (!run_.has_value() || run_->attempt > 1) return;
   if (state_ == State::kClaiming && IsTick(*run_)) {
     status_.Drop({run_->tick, run_->tick, 1}, JobDrop::kStopped, context.port);
   } else if (state_ == State::kClaiming || state_ == State::kRecording) {
-    context.port.Trace(context.job.name,
-                       NameRun(run_->tick, 1) +
-                           " did not start here, and is dropped unless the "
-                           "next runner starts it");
+    TraceUnstarted(context, run_->tick, 1);
   }
 }
 
@@ -559,6 +567,16 @@ bool JobTenure::StepEnding(const Context& context) {
   const FastInstant now = context.now.fast;
   if (due_ == FastInstant::Never()) due_ = now + kLastWriteMax;
   if (!status_.is_written() && due_ > now) return false;
+  // There may be no next runner, or it may not find the retry in the status.
+  if (ending_.successor.empty()) {
+    const JobStatus& status = status_.status();
+    if (status.retry.has_value())
+      TraceUnstarted(context, status.last()->tick, status.last()->attempt + 1);
+    const JobDrop due =
+        plan_.Between(plan_.last(), context.now.wall - context.job.delay());
+    if (due.count > 0 && !status.retired_at.has_value())
+      TraceUnstarted(context, due.first, 1, due.count);
+  }
   status_.Close(context.port);
   Enter(State::kOver);
   return true;

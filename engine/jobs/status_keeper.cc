@@ -208,7 +208,8 @@ void StatusKeeper::Inherit(JobStatus stored, JobPort& port) {
   if (stored.current.has_value()) {
     const JobRun& run = *stored.current;
     port.Trace(job_, absl::StrCat(NameRun(run.tick, run.attempt),
-                                  " was interrupted on ", run.host));
+                                  " was interrupted on ", run.host,
+                                  ", or its result was not stored"));
     stored.EndRun(JobRun::kInterrupted, std::nullopt);
   }
   own_.dropped += stored.dropped;

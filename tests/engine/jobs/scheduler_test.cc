@@ -598,6 +598,19 @@ TEST_F(SchedulerTest, TicksOfAnOutageAfterALongRunAreNoOverlap) {
   EXPECT_THAT(Drops(), Are("180/1 x2 missed", "120/1 x1 overlap"));
 }
 
+TEST_F(SchedulerTest, ARemovedJobLogsItsDueTicksAndItsRetry) {
+  exit_code.reset();
+  Host& host = Add({.retries = 1});
+  RunUntil(250);
+  host.scheduler.Configure(TimeAt(host), {});
+  EndRun(runs.back(), 1);
+  RunUntil(251);
+  using testing::ContainsRegex;
+  EXPECT_THAT(host.traces, Are(ContainsRegex("started"),
+                               ContainsRegex("retry 1 .* did not start"),
+                               ContainsRegex("with 2 more. did not start")));
+}
+
 TEST_F(SchedulerTest, SkippedTicksAreCountedOnce) {
   for (const double second : {1, 7300, 7400}) {
     RunUntil(second);
