@@ -330,6 +330,11 @@ class CrontabTest(CronTest):
         result = self.check("CRON_TZ=Asia/Tokyo\n@daily true\n", "--add-names")
         self.assertIn(":1: warning: CRON_TZ applies here", result.stderr)
 
+    def test_a_migration_warns_if_new_jobs_stay_in_utc(self):
+        self.file.write_text("# cachalot: a\n@daily true\n@daily false\n")
+        self.spawn("crontab", self.file, "--add-names", env={"TZ": "Asia/Tokyo"})
+        self.await_message("schedules stay in UTC")
+
     def test_a_check_names_every_bad_line(self):
         result = self.check(
             "@daily /bin/backup\n"

@@ -3,6 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
@@ -87,6 +89,15 @@ absl::StatusOr<std::string> MigrateFile(const CronArguments& cron) {
     if (!zone.ok()) return zone;
     if (absl::Status known = ZoneTable().Find(*zone).status(); !known.ok())
       return known;
+  } else if (absl::c_any_of(crontab.jobs,
+                            [](const Crontab::Job& job) {
+                              return job.name.empty() &&
+                                     job.variables.Find("CRON_TZ").line == 0;
+                            }) &&
+             !absl::EndsWith(FindLocalZone().value_or("UTC"), "UTC")) {
+    Complain(
+        "warning: the file already has names, so its schedules stay in UTC; "
+        "for this machine's hours, set CRON_TZ");
   }
   return Migrate(*text, std::move(crontab), *zone, cron.user);
 }

@@ -104,7 +104,9 @@ std::string DescribeStep(absl::string_view step) {
 }
 
 std::string DescribeWork(const Crontab::Job& job) {
-  if (std::string title = ToSlug(job.title); !title.empty()) return title;
+  // Ansible writes "None" for a task without a name.
+  if (std::string title = ToSlug(job.title); !title.empty() && title != "none")
+    return title;
   const std::string command =
       absl::StrReplaceAll(WithoutQuotedValues(job.command),
                           {{"(", ""}, {")", ""}, {"{", ""}, {"}", ""}});
@@ -112,7 +114,12 @@ std::string DescribeWork(const Crontab::Job& job) {
        absl::StrSplit(command, absl::ByAnyChar(";&|"))) {
     if (std::string stem = DescribeStep(step); !stem.empty()) return stem;
   }
-  return "job";
+  // The only step may be a script that is read with "." or "source".
+  absl::string_view rest = command;
+  const absl::string_view first = TakeWord(rest);
+  const std::string script =
+      first == "." || first == "source" ? SlugOfWord(TakeWord(rest)) : "";
+  return script.empty() ? "job" : script;
 }
 
 uint64_t HashWork(const Crontab::Job& job) {

@@ -28,6 +28,7 @@ TEST(MigrationTest, ANameSaysWhatTheJobDoes) {
            {"@daily curl -H 'Authorization: Bearer secret'", "curl"},
            {"@daily cd / && run-parts --report /etc/cron.daily",
             "run-parts-etc-cron-daily"},
+           {"#Ansible: None\n@daily . /data/dyndns.sh", "dyndns"},
            {"#Ansible: Rotate the logs\n@daily a", "rotate-the-logs"},
            {"#Ansible: disabled\n#@daily a\n@daily b", "b"},
            {"# Puppet Name: db::dump\nA=1\n@daily a", "db-dump"}}) {
