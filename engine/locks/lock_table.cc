@@ -178,6 +178,12 @@ Expire LockTable::Due(ClusterTime time, size_t limit) const {
   return expire;
 }
 
+std::string LockTable::NameOf(NodeId node) const {
+  const auto found = sessions_.by_id().lower_bound(SessionId{node, 0});
+  if (found == sessions_.by_id().end() || found->first.node != node) return "";
+  return sessions_[found->second].name;
+}
+
 bool LockTable::AnyOpenSession(
     absl::FunctionRef<bool(const SessionId&)> matches) const {
   for (const auto& [id, slot] : sessions_.by_id()) {

@@ -178,6 +178,8 @@ class LockTable {
   std::optional<ClusterTime> SessionEndOf(NodeId node) const {
     return sessions_.LastDeadlineOf(node);
   }
+  // The name in a session of `node`; empty if it has none.
+  std::string NameOf(NodeId node) const;
   // Whether `matches` is true of any open session.
   bool AnyOpenSession(absl::FunctionRef<bool(const SessionId&)> matches) const;
   size_t lock_count() const { return locks_.size(); }

@@ -11,6 +11,10 @@ VoterNames::VoterNames(const Node& node) {
   const auto& consensus = node.consensus();
   const auto voters = node.FindSurvival().voters.size();
   if (consensus.IsVoter(node.id())) names_[node.id()] = node.options().name;
+  for (const Survival::Voter& voter : node.FindSurvival().voters) {
+    const std::string name = node.table().NameOf(voter.id);
+    if (!name.empty()) names_.try_emplace(voter.id, name);
+  }
   for (LogIndex index = consensus.last_index();
        index >= consensus.first_index() && names_.size() < voters;
        index = LogIndex(index.value() - 1)) {

@@ -12,7 +12,7 @@ namespace cachalot {
 
 // The names under which the voters have opened sessions in a node's stored log.
 // After a restart, they name the voters that the node has not heard yet. A
-// voter whose entry was compacted has none.
+// voter whose session ended before the last snapshot has none.
 class VoterNames {
  public:
   VoterNames() = default;

@@ -27,9 +27,8 @@ class RecoveryTest(RunbookTest):
             os.utime(journal, (0, journal.stat().st_mtime - 5 * 3600))
         survivor = self.start("n3", join=agents[0])
         await_true("the loss", lambda: "Values kept: 1;" in survivor.run("recover").stdout)
-        said = survivor.ask("status")["outage"]["text"]
-        for lost in agents[:2]:
-            self.assertRegex(said, f"no answer from .*({lost.name}|{lost.address})")
+        missing = survivor.ask("status")["outage"]["missing"]
+        self.assertCountEqual([voter["name"] for voter in missing], ["n1", "n2"])
         self.assertIn("may lack the writes of the last 5h", self.save(survivor).stderr)
         self.succeed(survivor, "recover", "--yes")
         self.end_quarantine(survivor)
