@@ -19,9 +19,24 @@ void IntroduceAcross(NodeCore& core, Admission& admission,
   admission.AnswerStranger(core, envelope.from, origin, std::move(own));
 }
 
+// A cluster that was recovered from a clone is stored as a past one without
+// votes or flags, which older releases keep and do not act on.
+bool IsRefuted(const Memory& memory, ClusterId claimant) {
+  return absl::c_linear_search(memory.past, PastCluster{.cluster = claimant});
+}
+
+bool NoteRefuted(ClusterId claimant, Memory& memory) {
+  if (memory.FindVotes(claimant) != nullptr) return false;
+  if (memory.past.size() == Memory::kPastMax)
+    memory.past.erase(memory.past.begin());
+  memory.past.push_back({.cluster = claimant});
+  return true;
+}
+
 }  // namespace
 
 SuccessorClaims::Verdict SuccessorClaims::Hear(NodeCore& core,
+                                               Metadata& metadata,
                                                Admission& admission,
                                                const Envelope& envelope,
                                                const Origin& origin) {
@@ -33,7 +48,7 @@ SuccessorClaims::Verdict SuccessorClaims::Hear(NodeCore& core,
       IntroduceAcross(core, admission, envelope, origin, /*is_reply=*/true);
     return Verdict::kUnrelated;
   }
-  if (list == nullptr || absl::c_linear_search(refuted_, envelope.cluster))
+  if (list == nullptr || IsRefuted(metadata.memory(), envelope.cluster))
     return Verdict::kUnrelated;
   const auto claim =
       absl::c_find_if(list->predecessors, [&core](const Predecessor& lost) {
@@ -54,8 +69,8 @@ SuccessorClaims::Verdict SuccessorClaims::Hear(NodeCore& core,
     case ProcessProbes::Result::kRuns:
       break;
   }
-  if (refuted_.size() == Memory::kPastMax) refuted_.erase(refuted_.begin());
-  refuted_.push_back(envelope.cluster);
+  if (NoteRefuted(envelope.cluster, metadata.mutable_memory()))
+    metadata.Save(core);
   return Verdict::kUnrelated;
 }
 

@@ -2,10 +2,10 @@
 #define ENGINE_LIFECYCLE_SUCCESSOR_CLAIMS_H_
 
 #include <cstdint>
-#include <vector>
 
 #include "engine/core/admission.h"
 #include "engine/core/node_core.h"
+#include "engine/lifecycle/metadata.h"
 #include "engine/types/origin.h"
 
 namespace cachalot {
@@ -21,18 +21,11 @@ class SuccessorClaims {
   };
 
   // For a message of another cluster. Answers it if that is a predecessor.
-  Verdict Hear(NodeCore& core, Admission& admission, const Envelope& envelope,
-               const Origin& origin);
+  static Verdict Hear(NodeCore& core, Metadata& metadata, Admission& admission,
+                      const Envelope& envelope, const Origin& origin);
   // Sends the other members to the successor, where each decides for itself.
   static void TellMembers(NodeCore& core, ClusterId successor,
                           const Address& address);
-
- private:
-  friend struct FieldAccess;  // engine/record/README.md
-
-  // Clusters that were recovered from a clone of a member that still runs here.
-  // The latest last; at most Memory::kPastMax.
-  std::vector<ClusterId> refuted_;
 };
 
 }  // namespace cachalot

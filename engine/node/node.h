@@ -34,7 +34,6 @@
 #include "engine/lifecycle/metadata.h"
 #include "engine/lifecycle/return_check.h"
 #include "engine/lifecycle/split_resolver.h"
-#include "engine/lifecycle/successor_claims.h"
 #include "engine/lifecycle/value_restore.h"
 #include "engine/locks/lock_table.h"
 #include "engine/membership/membership.h"
@@ -265,7 +264,6 @@ class Node {
   Sender sender_;
   Admission admission_;
   SplitResolver resolver_;
-  SuccessorClaims claims_;
   ReturnCheck return_check_;
   Metadata metadata_;
   Departure departure_;

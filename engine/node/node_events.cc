@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/overloaded.h"
+#include "engine/lifecycle/successor_claims.h"
 #include "engine/node/node.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
@@ -299,7 +300,8 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
 void Node::HearOtherCluster(const Envelope& envelope, const Origin& origin) {
   if (resolver_.TakeFromOtherLeader(core_, router_, envelope, origin)) return;
   ++core_.stats.other_cluster;
-  switch (claims_.Hear(core_, admission_, envelope, origin)) {
+  switch (
+      SuccessorClaims::Hear(core_, metadata_, admission_, envelope, origin)) {
     case SuccessorClaims::Verdict::kReplaced:
       return JoinSuccessor(envelope.cluster, origin.ProvenListener());
     case SuccessorClaims::Verdict::kUndecided:
@@ -547,7 +549,6 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   resolver_ = SplitResolver(resolver_.ends_seen());
   core_.ended.reset();
   core_.predecessors.clear();
-  claims_ = SuccessorClaims();
   return_check_ = ReturnCheck();
   core_.is_returning = false;
   bootstrap_.SeekAgain(core_, metadata_, other);

@@ -260,6 +260,12 @@ TEST_F(ContinuityTest, ARecoveryAtACloneEndsNoOriginal) {
   Store(1, "k", "new");
   Isolate({});
   cluster_.Run(absl::Minutes(2));
+  // The cloned member is the last to return from a restart.
+  Lose({1, 2, 3});
+  for (const int node : {1, 2}) Restart(node);
+  cluster_.Run(absl::Seconds(30));
+  Restart(3);
+  cluster_.Run(absl::Seconds(30));
   for (const int node : {1, 2, 3}) EXPECT_EQ(ClusterOf(node), original);
   cluster_.Deliver(4, DissolutionOrdered{original});
   cluster_.Run(absl::Seconds(15));
