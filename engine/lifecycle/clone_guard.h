@@ -7,6 +7,7 @@
 #include "engine/birth/witness.h"
 #include "engine/core/admission.h"
 #include "engine/core/node_core.h"
+#include "engine/types/memory.h"
 #include "engine/types/origin.h"
 
 namespace cachalot {
@@ -22,8 +23,13 @@ class CloneGuard {
   };
 
   // For a message of another member.
-  Verdict Check(NodeCore& core, Witness& witness, Admission& admission,
-                const Envelope& envelope, const Origin& origin);
+  Verdict Check(NodeCore& core, const Memory& memory, Witness& witness,
+                Admission& admission, const Envelope& envelope,
+                const Origin& origin);
+  // Removes the gossip that would give a running voter the address of its
+  // clone.
+  void FilterGossip(NodeCore& core, Envelope& envelope,
+                    const Origin& origin) const;
   // For a frame that has this node's own id as its sender.
   void HearOwnId(NodeCore& core, const Witness& witness, Admission& admission,
                  const Envelope& envelope, const Origin& origin);
@@ -35,6 +41,9 @@ class CloneGuard {
 
   // A process whose frames are dropped.
   struct Conflict {
+    // It is reported, and was heard just now.
+    bool IsOngoing(SlowInstant now) const;
+
     NodeId id;
     Address address;
     SlowInstant since;
@@ -42,6 +51,9 @@ class CloneGuard {
     bool is_reported = false;
   };
 
+  bool IsKnownCopy(const NodeCore& core, NodeId id,
+                   const Address& address) const;
+  bool MayBeOfAnotherLog(const NodeCore& core, const Envelope& envelope) const;
   void NoteConflict(const NodeCore& core, const Envelope& envelope);
 
   std::vector<Conflict> conflicts_;  // at most kConflictsMax

@@ -28,7 +28,9 @@ void RecallPredecessors(const Memory& memory, NodeCore& core) {
   for (const PastCluster& before : memory.past) {
     if (!before.is_replaced()) continue;
     const std::vector<NodeId>& ids = memory.FindVotes(before.cluster)->ids;
-    core.AddPredecessor({before.cluster, ids.empty() ? NodeId() : ids.back()});
+    // A stale copy has forgotten its votes, but not the id of its original.
+    core.AddPredecessor(
+        {before.cluster, ids.empty() ? memory.given_up_id : ids.back()});
   }
 }
 

@@ -250,6 +250,7 @@ void Node::Receive(absl::string_view bytes, const Speaker& speaker,
                        .address = origin.claimed,
                        .on_stream = origin.on_stream};
   });
+  clones_.FilterGossip(core_, *envelope, origin);
   Dispatch(*std::move(envelope), origin);
 }
 
@@ -430,7 +431,8 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
 // A directory that was copied, or restored from a backup, brings an id back
 // without all that was promised under it (D5).
 bool Node::IsOfLatestProcess(const Envelope& envelope, const Origin& origin) {
-  switch (clones_.Check(core_, witness_, admission_, envelope, origin)) {
+  switch (
+      clones_.Check(core_, memory(), witness_, admission_, envelope, origin)) {
     case CloneGuard::Verdict::kAdmit:
       return true;
     case CloneGuard::Verdict::kDrop:

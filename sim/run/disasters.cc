@@ -157,10 +157,12 @@ void DisasterTrial::CloneDisks() {
   Hosts originals = members_;
   chance_.Shuffle(originals);
   Hosts clones = spares_;
-  clones.resize(1 + chance_.Below(clones.size()));
+  if (Toss()) clones.resize(1 + chance_.Below(clones.size()));
   for (size_t i = 0; i < clones.size(); ++i) {
     judge_.NoteClone(clones[i]);
     world_.ReplaceDisk(clones[i], world_.disk(originals[i]).contents());
+    // The other clones will find this one stale, so it takes a new id.
+    if (i == 0 && Toss()) value = Store(members_[0]);
   }
   if (Toss()) value = Store(members_[0]);
   const bool has_firewall = chance_.Happens(Rate::Percent(70));
@@ -168,6 +170,14 @@ void DisasterTrial::CloneDisks() {
   Configure(clones, clones);
   for (const HostId host : clones) world_.Start(host);
   Wait(chance_.Between(absl::ZeroDuration(), kOutage));
+  for (const HostId host : has_firewall&& Toss() ? clones : Hosts()) {
+    world_.Crash(host);
+    // It may have forgotten the addresses of the originals, and never meet
+    // them.
+    Configure({host}, members_);
+    world_.Start(host);
+    Wait(absl::Seconds(4));
+  }
   // The operator rehearses a recovery.
   if (has_firewall &&
       world_.node(clones[0])->FindRecovery() == Recovery::kPossible && Toss())

@@ -107,6 +107,54 @@ TEST_F(ContinuityTest, AQuorumOfClonesEndsNoOriginal) {
   EXPECT_TRUE(cluster_.node(1).Diagnose().duplicates.empty());
 }
 
+TEST_F(ContinuityTest, ClonesOfDifferentMomentsEndNoOriginal) {
+  for (const int early : {1, 2, 3}) {
+    cluster_ = TestCluster();
+    StartMembers(3);
+    Disks disks = CopyDisks({early});
+    Store(1, "k", "old");
+    cluster_.Run(absl::Seconds(5));
+    disks.merge(CopyDisks({1, 2, 3}));
+    Isolate({4, 5, 6});
+    for (const auto& [node, disk] : disks) {
+      edits_[node + 3] = [](NodeOptions& options) {
+        for (const int seed : {4, 5, 6})
+          options.seeds.push_back(TestCluster::AddressOf(seed));
+        std::erase(options.seeds, options.address);
+      };
+      StartWith(node + 3, disk);
+    }
+    for (const int node : {4, 5, 6}) {
+      cluster_.Run(absl::Seconds(4));
+      cluster_.Kill(node);
+      Restart(node);
+    }
+    Store(1, "k", "new");
+    for (int i = 0; i < 6; ++i) Store(4, "k", "of the clones");
+    Isolate({});
+    cluster_.Run(absl::Minutes(1));
+    for (const auto& [node, disk] : disks) {
+      EXPECT_EQ(cluster_.node(node).id(), disk.identity.node) << early;
+      EXPECT_EQ(ValueOf(node, "k"), "new") << early;
+    }
+  }
+}
+
+TEST_F(ContinuityTest, ARevertedSoleVoterStopsWhenItsMemberReturns) {
+  StartMembers(2);
+  cluster_.Run(absl::Seconds(10));
+  const SavedState disk = cluster_.DiskOf(1);
+  Lose({1});
+  Restart(1);
+  Store(1, "k", "new");
+  Lose({1, 2});
+  StartWith(1, disk);
+  Take(1, "other");
+  Restart(2);
+  EXPECT_TRUE(cluster_.RunUntil(
+      [&] { return cluster_.node(1).id() != disk.identity.node; }));
+}
+
 TEST_F(ContinuityTest, ACloneThatLacksNothingDoesNotReplaceItsOriginal) {
   StartMembers(3);
   const NodeId id = cluster_.node(3).id();

@@ -10,7 +10,7 @@ namespace {
 class DisasterTest : public testing::TestWithParam<Disaster> {};
 
 TEST_P(DisasterTest, TheLastValueStaysInService) {
-  for (uint64_t seed = 1; seed <= 12; ++seed) {
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
     ChoiceSource choices(seed);
     const RunResult result =
         RunPlan(Plan::ForDisaster(&choices, GetParam()), &choices);
