@@ -11,6 +11,8 @@ import unittest
 
 import cachalot
 import cachalot.testing
+from cachalot._fake_agent import FakeAgent
+from cachalot._timers import Timers
 from tests.released.survey import PATIENCE_S, await_true, output_of
 from tests.tools.python.agents import PROGRAM, WITHOUT_LIBRARY, AgentTest, in_background
 
@@ -88,6 +90,27 @@ class TestCluster(unittest.TestCase):
     def test_clusters_are_independent(self):
         with self.cluster.lock("k"), cachalot.testing.Cluster() as other:
             other.lock("k", wait=0).release()
+
+    def statuses(self, *requests):
+        replies = []
+        agent = FakeAgent(Timers(), lambda _, reply: replies.append(reply))
+        agent.send([{"id": 1, "route": route, "body": body} for route, body in requests])
+        return [reply.status for reply in replies]
+
+    def test_it_refuses_routes_and_fields_that_it_does_not_know(self):
+        acquire = {"key": "k", "ttl": "1000ms", "idempotency_key": "1"}
+        for request in [
+            ("renew-shared", {}),
+            ("acquire", acquire | {"background": True}),
+            ("acquire", acquire | {"also": [{"key": "b", "ttl": "1000ms"}]}),
+            ("events", {"key": "k", "cursor": "none"}),
+        ]:
+            with self.subTest(request):
+                self.assertEqual(self.statuses(request), [400])
+
+    def test_a_repeated_acquire_gets_its_grant(self):
+        acquire = "acquire", {"key": "k", "ttl": "1000ms", "idempotency_key": "1"}
+        self.assertEqual(self.statuses(acquire, acquire), [200, 200])
 
     def test_a_lost_lock_passes_on(self):
         held = self.cluster.lock("k", also="b")
