@@ -22,7 +22,7 @@ type Agent struct {
 // NewAgent returns an agent without locks. It runs within the turns of timers.
 func NewAgent(timers *holder.Timers, deliver func(id int64, reply *wire.Reply)) *Agent {
 	a := &Agent{deliver: deliver}
-	a.table = table{timers: timers, lastToken: time.Now().UnixNano(), locks: map[string]*lock{}, grants: map[int64]*claim{}, onEvent: a.notify}
+	a.table = table{timers: timers, lastToken: time.Now().UnixNano(), locks: map[string]*lock{}, grants: map[int64]*claim{}, claims: map[string]*claim{}, onEvent: a.notify}
 	return a
 }
 
@@ -46,10 +46,13 @@ func (a *Agent) Tokens(key string) (tokens []int64) {
 }
 
 // Expire ends a grant.
-func (a *Agent) Expire(token int64) { a.end(a.grants[token], "expired") }
+func (a *Agent) Expire(token int64) { a.end(a.grants[token], "expired", "") }
 
 // serve returns nil if it passes the reply to respond later.
 func (a *Agent) serve(route string, body *wire.Body, respond holder.Handler) *wire.Reply {
+	if refused := check(route, body); refused != nil {
+		return refused
+	}
 	reply, key := wire.OK(), body.ExactKey()
 	switch route {
 	case "hello":
@@ -59,11 +62,11 @@ func (a *Agent) serve(route string, body *wire.Body, respond holder.Handler) *wi
 	case "acquire":
 		return a.acquire(body, respond)
 	case "cancel":
-		a.cancel(key, body.IdempotencyKey)
+		a.cancel(body.IdempotencyKey)
 	case "withdraw":
 	case "renew-many":
 		for _, each := range body.Locks {
-			renewal := wire.Body{Claim: wire.Claim{Name: each.Name}, TTL: each.TTL}
+			renewal := wire.Body{Claim: wire.Claim{Name: each.Name}, Who: body.Who, TTL: each.TTL}
 			reply.Locks = append(reply.Locks, a.serveHolder("renew", &renewal).Item)
 		}
 	case "notices":
@@ -73,7 +76,7 @@ func (a *Agent) serve(route string, body *wire.Body, respond holder.Handler) *wi
 	case "revoke":
 		return a.revoke(key, body.Token, string(body.Reason))
 	case "lock":
-		for _, each := range a.queue(key) {
+		for _, each := range a.lock(key).queue {
 			reply.Waiters = append(reply.Waiters, each.describe(key))
 		}
 		reply.Locks, reply.Value, reply.Cursor = a.list(key), a.lock(key).value, strconv.Itoa(len(a.history))
@@ -85,6 +88,9 @@ func (a *Agent) serve(route string, body *wire.Body, respond holder.Handler) *wi
 		}
 		sort.SliceStable(reply.Locks, func(i, j int) bool { return reply.Locks[i].ExactKey() < reply.Locks[j].ExactKey() })
 	case "events":
+		if strings.Trim(body.Cursor, "0123456789") != "" {
+			return invalid("the cursor must be one that Get has returned")
+		}
 		a.watch(body, respond)
 		return nil
 	default:
@@ -94,55 +100,26 @@ func (a *Agent) serve(route string, body *wire.Body, respond holder.Handler) *wi
 }
 
 func (a *Agent) acquire(body *wire.Body, respond holder.Handler) *wire.Reply {
-	c := &claim{body: body, demands: map[string]wire.Demand{}, respond: respond}
-	for _, each := range append([]wire.Key{{Name: body.Name, Demand: body.Demand}}, body.Also...) {
-		key, demand := each.ExactKey(), each.Demand
-		if demand.Mode == "" {
-			demand.Mode = "exclusive"
+	// A client that was paused repeats its open requests on a new connection.
+	if c := a.claims[body.IdempotencyKey]; c != nil {
+		if c.respond = respond; c.token != 0 {
+			a.confirm(c)
 		}
-		if demand.Permits > 0 && demand.Takes == 0 {
-			demand.Takes = 1
-		}
-		_, isRepeated := c.demands[key]
-		if key == "" || len(key) > 1024 || isRepeated || modes[demand.Mode].bit == 0 || demand.Takes < 0 || demand.Takes > demand.Permits {
-			return refusal("invalid", "a key, its mode or its permits are not valid")
-		}
-		c.keys, c.demands[key] = append(c.keys, key), demand
+		return nil
 	}
-	if len(c.keys) > 16 || len(body.Owner) > 64 || duration(body.Delay) > time.Minute {
-		return refusal("invalid", "the keys, the owner or the delay exceed their limit")
+	c, refused := readClaim(body)
+	if refused != nil {
+		return refused
 	}
-	for _, text := range body.Holding {
-		if token, _ := strconv.ParseInt(text, 10, 64); a.grants[token] == nil {
-			return refusal("not-held", "a lock listed in `holding` is not held")
-		}
-	}
-	switch {
-	case a.mayHave(c):
-		a.grant(c)
-	case body.Wait == "":
-		reply := refusal("held", "the lock is held")
-		if holders := a.list(c.keys[0]); len(holders) > 0 {
-			reply.Token, reply.Obstacle.Item = holders[0].Token, &holders[0]
-		}
-		return reply
-	case a.waitsFor(c, c, map[*claim]bool{}):
-		return refusal("deadlock", "waiting would deadlock")
-	default:
-		a.waiters = append(a.waiters, c)
-		a.record(c, c.keys, wire.Item{Event: "wanted"})
-		a.timers.Set(&c.timer, a.timers.Now+duration(body.Wait), func() { a.giveUp(c, "timed-out") })
-	}
-	return nil
+	c.respond = respond
+	return a.take(c, duration(body.Wait))
 }
 
-func (a *Agent) cancel(key, idempotencyKey string) {
-	for _, c := range append(a.queue(key), a.lock(key).holders...) {
-		if c.body.IdempotencyKey == idempotencyKey && c.token == 0 {
-			a.giveUp(c, "withdrawn")
-		} else if c.body.IdempotencyKey == idempotencyKey {
-			a.end(c, "released")
-		}
+func (a *Agent) cancel(idempotencyKey string) {
+	if c := a.claims[idempotencyKey]; c != nil && c.token == 0 {
+		a.giveUp(c, "withdrawn")
+	} else if c != nil {
+		a.end(c, "released", "")
 	}
 }
 
@@ -151,53 +128,50 @@ func (a *Agent) serveHolder(route string, body *wire.Body) *wire.Reply {
 	if c == nil || c.demands[key].Mode == "" {
 		return refusal("not-held", "the lock is not held under this token")
 	}
+	if route != "verify" && c.secret != body.Secret && c.secret != body.NewSecret {
+		return refusal("not-held", "the lock has another secret")
+	}
 	switch demand := c.demands[key]; route {
 	case "renew":
 		if c.revocation != nil {
 			reply = refusal("not-held", "")
 			reply.MustRelease = c.revocation
-		} else {
-			reply.ValidMs = a.extend(c, duration(body.TTL))
+			return reply
+		}
+		if reply.ValidMs = a.extend(c, duration(body.TTL)); body.NewSecret != "" {
+			c.secret = body.NewSecret
 		}
 	case "value":
-		if demand.Permits > 0 || demand.Mode != "exclusive" && demand.Mode != "protected-write" || len(*body.Value) > 4096 {
-			return refusal("invalid", "a value needs the mode exclusive or protected-write, and has at most 4096 bytes")
+		if demand.Permits > 0 || demand.Mode != "exclusive" && demand.Mode != "protected-write" {
+			return invalid("a write needs the mode exclusive or protected-write")
 		}
-		a.lock(key).value, a.lock(key).stays = string(*body.Value), body.Stays
-		a.record(c, []string{key}, wire.Item{Event: "value-set", Value: string(*body.Value)})
+		value := string(*body.Value)
+		a.lock(key).value, a.lock(key).stays = value, body.Stays && value != ""
+		a.record(c, []string{key}, wire.Item{Event: "value-set", Value: value})
 	case "release":
-		reply.Token = a.release(c, string(body.Heir), body.IsLost)
+		event := "released"
+		if body.IsLost {
+			event = "lost"
+		}
+		reply.Token = a.end(c, event, string(body.Heir))
 	}
 	return reply
 }
 
-// release returns the token of the heir, if that has got the lock.
-func (a *Agent) release(c *claim, name string, isLost bool) int64 {
-	heir := &claim{}
-	for _, each := range a.queue(c.keys[0]) {
-		if name != "" && (name == memberName || name == wire.Join(each.body.Owner, each.body.OwnerBase64)) {
-			heir, a.waiters = each, append([]*claim{each}, without(a.waiters, each)...)
-			break
-		}
-	}
-	if isLost {
-		a.end(c, "lost")
-	} else {
-		a.end(c, "released")
-	}
-	return heir.token
-}
-
 func (a *Agent) revoke(key string, token int64, reason string) *wire.Reply {
-	reply := refusal("not-held", "the lock is not held")
-	for _, c := range a.lock(key).holders {
-		if token == 0 || token == c.token {
-			reply, c.revocation = wire.OK(), &wire.MustRelease{Reason: "revoked", Text: reason}
+	revoked := filter(a.lock(key).holders, func(c *claim) bool { return token == 0 || token == c.token })
+	if len(revoked) == 0 {
+		return refusal("not-held", "the lock is not held")
+	}
+	for _, c := range revoked {
+		if c.revocation == nil {
+			c.revocation = &wire.MustRelease{Reason: "revoked", Text: reason}
+			a.expireAt(c, holder.Min(c.end, a.timers.Now+promiseMax))
 			a.news = append(a.news, wire.Item{Name: wire.Name{Token: c.token}, Outcome: "ok", MustRelease: c.revocation})
 			a.record(c, c.keys, wire.Item{Event: "revoked", Reason: reason})
 		}
 	}
-	return reply
+	return wire.OK()
 }
 
 func (a *Agent) list(key string) (items []wire.Item) {
@@ -216,7 +190,7 @@ func (a *Agent) watch(body *wire.Body, respond holder.Handler) {
 	a.watches = append(a.watches, func() bool {
 		reply := wire.OK()
 		from, err := strconv.Atoi(body.Cursor)
-		reply.Missed = err != nil || from < 0 || from > len(a.history)
+		reply.Missed = err != nil || from > len(a.history)
 		for ; !reply.Missed && from < len(a.history); from++ {
 			key := a.history[from].ExactKey()
 			if key == body.ExactKey() || body.Prefix != nil && strings.HasPrefix(key, string(*body.Prefix)) {

@@ -2,7 +2,7 @@
 package fake
 
 import (
-	"net/http"
+	"sort"
 	"strconv"
 	"time"
 
@@ -10,212 +10,205 @@ import (
 	"example.com/cachalot/internal/wire"
 )
 
-const memberName = "test"
+const (
+	memberName = "test"
+	promiseMax = time.Minute
+)
 
-// For each mode, the modes beside which it may be held, as bits in the same order.
-var modes = map[string]struct{ bit, compatible int }{
-	"exclusive":        {0b100000, 0b000001},
-	"protected-write":  {0b010000, 0b000011},
-	"shared":           {0b001000, 0b001011},
-	"concurrent-write": {0b000100, 0b000111},
-	"concurrent-read":  {0b000010, 0b011111},
-	"null":             {0b000001, 0b111111},
-}
-
-// claim is a waiter, and then a grant.
-type claim struct {
-	body       *wire.Body
-	keys       []string
-	demands    map[string]wire.Demand
-	respond    holder.Handler
-	token      int64
-	end        time.Duration
-	timer      holder.Timer
-	revocation *wire.MustRelease
-}
-
-func (c *claim) holds(other *claim) bool {
-	for _, token := range c.body.Holding {
-		if token == strconv.FormatInt(other.token, 10) {
-			return true
-		}
-	}
-	return false
-}
-
-func (c *claim) describe(key string) wire.Item {
-	item := wire.Item{Name: wire.NameOf(key, c.token), Demand: c.demands[key], Member: memberName}
-	if item.Owner, item.OwnerBase64 = c.body.Owner, c.body.OwnerBase64; item.Permits > 0 {
-		item.Mode = ""
-	}
-	return item
-}
-
-type lock struct {
-	holders      []*claim
-	value        string
-	stays        bool
-	delayedUntil time.Duration
-}
-
+// table follows a claim from its arrival to the end of its grant.
 type table struct {
 	timers    *holder.Timers
 	lastToken int64
 	locks     map[string]*lock
 	grants    map[int64]*claim
+	claims    map[string]*claim // by idempotency key
 	waiters   []*claim
 	history   []wire.Item
 	onEvent   func()
 }
 
-func refusal(outcome, text string) *wire.Reply {
-	if outcome == "invalid" {
-		return wire.Failure(http.StatusBadRequest, outcome, text)
-	}
-	return wire.Failure(http.StatusConflict, outcome, text)
-}
-
-// duration reads an optional field.
-func duration(text string) time.Duration {
-	d, _ := time.ParseDuration(text)
-	return d
-}
-
-func without(claims []*claim, unwanted *claim) (rest []*claim) {
-	for _, each := range claims {
-		if each != unwanted {
-			rest = append(rest, each)
-		}
-	}
-	return rest
-}
-
 func (t *table) lock(key string) *lock {
 	if t.locks[key] == nil {
-		t.locks[key] = &lock{}
+		t.locks[key] = &lock{key: key}
 	}
 	return t.locks[key]
 }
 
-func (t *table) queue(key string) (queue []*claim) {
-	for _, each := range t.waiters {
-		if _, wants := each.demands[key]; wants {
-			queue = append(queue, each)
+// take returns the refusal of a claim that is neither granted nor queued.
+func (t *table) take(c *claim, wait time.Duration) *wire.Reply {
+	for _, text := range c.body.Holding {
+		if token, _ := strconv.ParseInt(text, 10, 64); t.grants[token] == nil || t.grants[token].revocation != nil {
+			return refusal("not-held", "a lock listed in `holding` is not held")
 		}
 	}
-	return queue
+	blocked := filter(c.keys, func(key string) bool { return !t.lock(key).admitsAtOnce(c) })
+	if len(blocked) == 0 {
+		t.grant(c)
+		return nil
+	}
+	for _, key := range blocked {
+		if l := t.lock(key); !l.agreesOnPermits(c) && (wait == 0 || some(l.holders, c.holds)) {
+			return invalid("others use the lock with a different number of permits")
+		}
+	}
+	if wait == 0 {
+		return t.naming(t.lock(blocked[0]).obstacle(c), refusal("held", "the lock is held"))
+	}
+	return t.enqueue(c, wait)
 }
 
-func (t *table) inTheWay(c *claim, key string) (obstacles []*claim) {
-	wanted, holders := c.demands[key], t.lock(key).holders
-	taken := wanted.Takes
-	for _, each := range holders {
-		has := each.demands[key]
-		if taken += has.Takes; wanted.Permits > 0 && has.Permits == wanted.Permits {
-			continue
-		}
-		if !c.holds(each) && modes[wanted.Mode].compatible&modes[has.Mode].bit == 0 {
-			obstacles = append(obstacles, each)
-		}
-	}
-	if wanted.Permits > 0 && taken > wanted.Permits {
-		return holders
-	}
-	return obstacles
-}
-
-// mayHave reports whether c may pass all who are in t.waiters.
-func (t *table) mayHave(c *claim) bool {
+func (t *table) enqueue(c *claim, wait time.Duration) *wire.Reply {
+	t.claims[c.body.IdempotencyKey], t.waiters = c, append(t.waiters, c)
 	for _, key := range c.keys {
-		converts := false
-		for _, each := range t.lock(key).holders {
-			converts = converts || c.holds(each)
-		}
-		if len(t.inTheWay(c, key)) > 0 || t.lock(key).delayedUntil > t.timers.Now || !converts && len(t.queue(key)) > 0 {
-			return false
+		t.lock(key).enqueue(c)
+	}
+	if len(c.body.Holding) > 0 {
+		if obstacle, isFound := t.findDeadlock(c); isFound {
+			t.remove(c)
+			return t.naming(obstacle, refusal("deadlock", "waiting would deadlock"))
 		}
 	}
-	return true
+	t.record(c, c.keys, wire.Item{Event: "wanted"})
+	t.timers.Set(&c.timer, t.timers.Now+wait, func() { t.giveUp(c, "timed-out") })
+	return nil
 }
 
-// waitsFor reports whether c waits, through others too, for what origin holds.
-func (t *table) waitsFor(c, origin *claim, seen map[*claim]bool) bool {
-	seen[c] = true
-	for _, key := range c.keys {
-		for _, obstacle := range t.inTheWay(c, key) {
-			if origin.holds(obstacle) {
-				return true
-			}
-			for _, each := range t.waiters {
-				if !seen[each] && each.holds(obstacle) && t.waitsFor(each, origin, seen) {
-					return true
-				}
-			}
-		}
+// naming adds a holder, unless it is nil, to a refusal.
+func (t *table) naming(held *claim, reply *wire.Reply) *wire.Reply {
+	if held != nil {
+		reply.Token = held.token
+		reply.Obstacle.Item = &wire.Item{MemberName: memberName, Owner: held.owner, RemainingMs: (held.end - t.timers.Now).Milliseconds()}
 	}
-	return false
+	return reply
+}
+
+// dependents returns the waiters that keep a grant while they wait.
+func (t *table) dependents(held *claim) []*claim {
+	return filter(t.waiters, func(each *claim) bool { return each.holds(held) })
+}
+
+// awaitedKeys returns those that keep a waiter waiting.
+func (t *table) awaitedKeys(c *claim) []string {
+	return filter(c.keys, func(key string) bool { return t.lock(key).queue[0] != c || !t.lock(key).admits(c) })
+}
+
+func (t *table) remove(c *claim) {
+	delete(t.claims, c.body.IdempotencyKey)
+	delete(t.grants, c.token)
+	t.waiters = without(t.waiters, c)
+	t.timers.Stop(&c.timer)
+	for _, key := range c.keys {
+		l := t.lock(key)
+		l.holders, l.queue = without(l.holders, c), without(l.queue, c)
+	}
 }
 
 func (t *table) grant(c *claim) {
+	t.remove(c)
 	t.lastToken++
-	c.token, t.grants[t.lastToken] = t.lastToken, c
-	reply := wire.OK()
+	c.token, t.grants[t.lastToken], t.claims[c.body.IdempotencyKey] = t.lastToken, c, c
 	for _, key := range c.keys {
 		t.lock(key).holders = append(t.lock(key).holders, c)
-		reply.Values = append(reply.Values, t.lock(key).value)
 	}
 	t.record(c, c.keys, wire.Item{Event: "granted"})
+	t.confirm(c)
+}
+
+func (t *table) confirm(c *claim) {
+	reply := wire.OK()
+	for _, key := range c.keys {
+		reply.Values = append(reply.Values, t.lock(key).value)
+	}
 	reply.Token, reply.ValidMs, reply.Portable = c.token, t.extend(c, duration(c.body.TTL)), true
 	c.respond(reply)
 }
 
 func (t *table) extend(c *claim, ttl time.Duration) (validMs int64) {
-	c.end = holder.Max(c.end, t.timers.Now+ttl)
-	t.timers.Set(&c.timer, c.end, func() { t.end(c, "expired") })
-	return holder.Min(c.end-t.timers.Now, time.Minute).Milliseconds()
+	if c.revocation == nil {
+		t.expireAt(c, holder.Max(c.end, t.timers.Now+ttl))
+	}
+	return holder.Min(c.end-t.timers.Now, promiseMax).Milliseconds()
+}
+
+func (t *table) expireAt(c *claim, end time.Duration) {
+	c.end = end
+	t.timers.Set(&c.timer, end, func() { t.end(c, "expired", "") })
 }
 
 func (t *table) giveUp(c *claim, outcome string) {
-	t.waiters = without(t.waiters, c)
-	t.timers.Stop(&c.timer)
+	t.endWait(c, outcome)
+	t.passOn(c.keys...)
+}
+
+func (t *table) endWait(c *claim, outcome string) {
+	reply := refusal(outcome, "the wait has ended without the lock")
+	if outcome == "timed-out" {
+		t.naming(t.lock(t.awaitedKeys(c)[0]).obstacle(c), reply)
+	}
+	t.remove(c)
 	t.record(c, c.keys, wire.Item{Event: "gave-up"})
-	c.respond(refusal(outcome, "the wait has ended without the lock"))
-	t.passOn(c)
+	c.respond(reply)
 }
 
-func (t *table) end(c *claim, event string) {
-	delete(t.grants, c.token)
-	t.timers.Stop(&c.timer)
+// end returns the token of the named successor, if that has got the lock.
+func (t *table) end(c *claim, event, heir string) (token int64) {
+	t.remove(c)
 	t.record(c, c.keys, wire.Item{Event: event})
-	for _, key := range c.keys {
-		t.lock(key).holders = without(t.lock(key).holders, c)
-		if delay := duration(c.body.Delay); delay > 0 && event != "released" {
-			t.lock(key).delayedUntil = t.timers.Now + delay
-			t.timers.Set(&c.timer, t.timers.Now+delay, func() { t.passOn(c) })
+	if delay := duration(c.body.Delay); delay > 0 && event != "released" {
+		t.beginDelay(c, delay)
+	}
+	first := t.lock(c.keys[0])
+	for _, each := range first.queue {
+		isNamed := heir != "" && (heir == memberName || heir == each.owner)
+		if isNamed && len(each.keys) == 1 && first.admits(each) && !each.holds(c) {
+			t.grant(each)
+			token = each.token
+			break
 		}
 	}
-	for i := 0; i < len(t.waiters); i++ {
-		if t.waiters[i].holds(c) {
-			t.giveUp(t.waiters[i], "not-held")
-			i = -1
-		}
+	var left []string
+	for _, each := range t.dependents(c) {
+		t.endWait(each, "not-held")
+		left = append(left, each.keys...)
 	}
-	t.passOn(c)
+	for _, key := range without(left, first.key) {
+		t.passOn(key)
+	}
+	t.passOn(c.keys...)
+	return token
 }
 
-func (t *table) passOn(former *claim) {
-	waiters := t.waiters
-	t.waiters = nil
-	for _, c := range waiters {
-		if t.mayHave(c) {
-			t.grant(c)
-		} else {
-			t.waiters = append(t.waiters, c)
+func (t *table) beginDelay(loser *claim, delay time.Duration) {
+	keys := append([]string(nil), loser.keys...)
+	sort.Strings(keys)
+	for _, key := range keys {
+		l := t.lock(key)
+		if l.exemptOwner = ""; l.delays == 0 && loser.revocation == nil {
+			l.exemptOwner = loser.owner
 		}
+		l.delays++
 	}
-	for _, key := range former.keys {
-		if l := t.lock(key); len(l.holders) == 0 && len(t.queue(key)) == 0 && !l.stays {
+	t.timers.Set(&loser.timer, t.timers.Now+delay, func() {
+		for _, key := range keys {
+			if t.lock(key).delays--; t.lock(key).delays == 0 {
+				t.recordOfKey(key, "delay-ended")
+				t.passOn(key)
+			}
+		}
+	})
+}
+
+func (t *table) passOn(keys ...string) {
+	// The list grows, because a grant of several keys makes room in several queues.
+	for pending := append([]string(nil), keys...); len(pending) > 0; pending = pending[1:] {
+		l := t.lock(pending[0])
+		for len(l.queue) > 0 && len(t.awaitedKeys(l.queue[0])) == 0 {
+			pending = append(pending, l.queue[0].keys...)
+			t.grant(l.queue[0])
+		}
+		if !l.isInUse() && l.value != "" {
 			l.value = ""
+			t.recordOfKey(l.key, "value-set")
 		}
 	}
 }
@@ -226,5 +219,10 @@ func (t *table) record(c *claim, keys []string, event wire.Item) {
 		item.Event, item.Value, item.Reason = event.Event, event.Value, event.Reason
 		t.history = append(t.history, item)
 	}
+	t.onEvent()
+}
+
+func (t *table) recordOfKey(key, event string) {
+	t.history = append(t.history, wire.Item{Name: wire.NameOf(key, 0), Event: event})
 	t.onEvent()
 }
