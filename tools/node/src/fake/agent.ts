@@ -1,60 +1,25 @@
-import { type Body, type Done, PROMISE_MAX_MS, type Reply, type Report } from "../core/protocol.js";
+import type { Body, Done, Reply } from "../core/protocol.js";
 import { CachalotError } from "../errors.js";
 import type { Agent, Connection, Listener } from "../transport/agent.js";
-import { clearTimeout, setTimeout } from "../transport/clock.js";
-import { type Claim, type Demand, Table } from "./table.js";
-
-const NAME = "test";
-
-/** The fields of all routes. */
-interface Request extends Demand {
-  also?: Demand[];
-  holding?: string[];
-  locks: Request[];
-  owner?: string;
-  token: string;
-  secret?: string;
-  new_secret?: string;
-  idempotency_key: string;
-  ttl?: string;
-  wait?: string;
-  heir?: string;
-  lost?: boolean;
-  value: string;
-  stays?: boolean;
-  reason: string;
-  prefix: string;
-  cursor: string;
-  id: number;
-}
-
-interface Lock extends Claim {
-  readonly request: Request;
-  readonly respond: Done<Reply>;
-  secret?: string;
-  order?: Report["must_release"];
-  timer?: NodeJS.Timeout;
-}
+import { Claim } from "./entry.js";
+import { check, checkRequest, ok, refusal, type Request, type RouteName } from "./request.js";
+import { MEMBER, sortedKeys, Table } from "./table.js";
 
 type Route = (request: Request, respond: Done<Reply>, id: number) => Reply | void;
 
-const ok = (fields: Body = {}): Reply => ({ status: 200, body: { outcome: "ok", ...fields } });
-
-const refusal = (outcome: CachalotError["code"], text: string): Reply =>
-  ({ status: outcome === "invalid" ? 400 : 409, body: { outcome, text, effect: "refused" } });
-
-const millisecondsOf = (duration = "0ms"): number => parseInt(duration);
+const isWatched = ({ key, prefix }: Request, changed: string): boolean =>
+  key ? changed === key : changed.startsWith(prefix);
 
 /** An agent in memory, for one client. */
 export class FakeAgent implements Agent {
   readonly name = "the test cluster";
-  private readonly table = new Table<Lock>((key) => this.answerWatches(key));
-  private readonly byToken = new Map<string, Lock>();
-  private readonly byIdempotencyKey = new Map<string, Lock>();
+  private readonly table: Table;
   private readonly watches = new Map<number, { request: Request; respond: Done<Reply> }>();
 
   /** `notify` takes the place of /v1/notices, so that a loss is known at once. */
-  constructor(private readonly notify: Done) {}
+  constructor(notify: Done) {
+    this.table = new Table((key) => this.answerWatches(key), notify);
+  }
 
   open(listener: Listener): Connection {
     listener.connected({ isLocal: false, addresses: 1 });
@@ -72,13 +37,14 @@ export class FakeAgent implements Agent {
 
   /** Ends the grants of a key, and returns whether it had any. */
   lose(key: string, text: string): boolean {
-    const locks = [...this.table.entry(key).holders.keys()];
-    for (const lock of locks) this.expire(lock, text);
+    const locks = [...this.table.entry(key).holders];
+    for (const lock of locks) this.table.expire(lock, text);
     return locks.length > 0;
   }
 
   private serve(route: string, ...parameters: Parameters<Route>): Reply | void {
     try {
+      checkRequest(route, parameters[0]);
       return this.routes[route](...parameters);
     } catch (error) {
       if (error instanceof CachalotError) return refusal(error.code, error.message);
@@ -86,51 +52,52 @@ export class FakeAgent implements Agent {
     }
   }
 
-  private readonly routes: Record<string, Route> = {
-    "hello": () =>
-      ok({ id: NAME, name: NAME, cluster: NAME, cluster_name: NAME, caller: NAME, ready: true }),
+  private readonly routes: Record<RouteName, Route> = {
+    "hello": () => ok({
+      id: MEMBER, name: MEMBER, cluster: MEMBER, cluster_name: MEMBER, caller: MEMBER, ready: true,
+    }),
     "notices": () => {},
-    "acquire": (request, respond) => this.acquire(request, respond),
+    "acquire": (request, respond) => {
+      const claim = this.table.byIdempotencyKey.get(request.idempotency_key);
+      if (!claim) return this.table.acquire(new Claim(request, respond));
+      // A client that was paused repeats its open requests on a new connection.
+      claim.respond = respond;
+      if (claim.token) this.table.confirm(claim);
+    },
     "cancel": ({ idempotency_key }) => {
-      const lock = this.byIdempotencyKey.get(idempotency_key);
-      if (lock) this.end(lock, lock.token ? "released" : "gave-up");
-      if (lock && !lock.token) lock.respond(refusal("withdrawn", "the request was cancelled"));
+      const claim = this.table.byIdempotencyKey.get(idempotency_key);
+      if (claim?.token) this.table.end(claim, "released");
+      else if (claim) this.table.giveUp(claim, "withdrawn");
       return ok();
     },
     "renew": (request) => {
       const lock = this.owned(request);
+      if (lock.order) return refusal("not-held", "it was revoked", { must_release: lock.order });
       lock.secret = request.new_secret ?? lock.secret;
-      return ok({ valid_ms: this.extend(lock, request.ttl), must_release: lock.order });
+      return ok({ valid_ms: this.table.extend(lock, request.ttl) });
     },
     "renew-many": ({ locks, secret }, ...rest) => ok({
       locks: locks.map((each) => (this.serve("renew", { ...each, secret }, ...rest) as Reply).body),
     }),
     "release": (request) => {
-      const lock = this.owned(request);
-      const { key, heir, lost } = request;
-      if (heir) this.table.prefer(key, ({ owner }) => heir === owner || heir === NAME);
-      this.end(lock, lost ? "lost" : "released");
+      this.table.end(this.owned(request), request.lost ? "lost" : "released", request.heir);
       return ok();
     },
+    "detach": (request) => ok({ token: this.owned(request).token }),
     "value": (request) => {
       const lock = this.owned(request);
       const { key, value, stays = false } = request;
-      const [demand] = lock.demands;
-      if (demand.permits || !["exclusive", "protected-write"].includes(demand.mode)) {
-        return refusal("invalid", "only the modes exclusive and protected-write may set a value");
-      }
-      Object.assign(this.table.entry(key), { value, stays });
-      this.table.record("value-set", lock, { value }, [demand]);
+      const { mode, permits } = this.table.entry(key).demand(lock);
+      check(!permits && ["exclusive", "protected-write"].includes(mode),
+        "only the modes exclusive and protected-write may set a value");
+      Object.assign(this.table.entry(key), { value, stays: stays && value !== "" });
+      this.table.record("value-set", [key], lock, { value });
       return ok();
     },
     "verify": (request) => ok({ token: this.held(request).token }),
     "revoke": ({ key, reason }) => {
-      const locks = [...this.table.entry(key).holders.keys()];
-      for (const lock of locks) {
-        lock.order = { reason: "revoked", text: reason };
-        this.table.record("revoked", lock, { reason });
-        this.notify({ outcome: "ok", token: lock.token, must_release: lock.order });
-      }
+      const locks = [...this.table.entry(key).holders];
+      for (const lock of locks) this.table.revoke(lock, reason);
       return locks.length > 0 ? ok() : refusal("not-held", "the lock is not held");
     },
     "lock": ({ key }) => ok({
@@ -139,12 +106,13 @@ export class FakeAgent implements Agent {
     }),
     "locks": ({ prefix }) => {
       const keys = [...this.table.entries.keys()].filter((key) => key.startsWith(prefix));
-      keys.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
-      return ok({ locks: keys.flatMap((key) => this.rows(key)), more: false });
+      return ok({ locks: sortedKeys(keys).flatMap((key) => this.rows(key)), more: false });
     },
     "events": (request, respond, id) => {
+      const cursor = String(this.table.events.length);
+      if (!request.cursor) return ok({ events: [], cursor, missed: true });
       this.watches.set(id, { request, respond });
-      this.answerWatches(request.key);
+      this.answerWatches(request.key ?? request.prefix);
     },
     "withdraw": ({ id }) => {
       this.watches.get(id)?.respond(refusal("withdrawn", "the watch was withdrawn"));
@@ -153,80 +121,34 @@ export class FakeAgent implements Agent {
     },
   };
 
-  private acquire(request: Request, respond: Done<Reply>): Reply | void {
-    const { also = [], holding = [], owner = "", secret } = request;
-    const demands = [request, ...also]
-      .map(({ key, mode = "exclusive", permits }) => ({ key, mode, permits }));
-    if (new Set(demands.map(({ key }) => key)).size < demands.length) {
-      return refusal("invalid", "a key is listed twice");
-    }
-    const lock: Lock = {
-      demands, holding, owner, request, respond, secret,
-      onGrant: () => {
-        this.byToken.set(lock.token as string, lock);
-        const values = demands.map(({ key }) => this.table.entry(key).value);
-        respond(ok({ token: lock.token, valid_ms: this.extend(lock), portable: true, values }));
-      },
-    };
-    if (!this.table.offer(lock)) {
-      if (!request.wait) return refusal("held", "the lock is held");
-      this.table.enqueue(lock);
-      this.after(lock, millisecondsOf(request.wait), () => {
-        this.end(lock, "gave-up");
-        respond(refusal("timed-out", "the wait has ended without the lock"));
-      });
-    }
-    this.byIdempotencyKey.set(request.idempotency_key, lock);
-  }
-
-  private extend(lock: Lock, ttl = lock.request.ttl): number {
-    this.after(lock, millisecondsOf(ttl), () => this.expire(lock, "its lease has ended"));
-    return Math.min(millisecondsOf(ttl), PROMISE_MAX_MS);
-  }
-
-  private after(lock: Lock, delayMs: number, action: () => void): void {
-    clearTimeout(lock.timer);
-    // A timer can fire a millisecond early.
-    lock.timer = setTimeout(action, delayMs + 1).unref();
-  }
-
-  private expire(lock: Lock, text: string): void {
-    this.notify({ outcome: "not-held", token: lock.token, text });
-    this.end(lock, "expired");
-  }
-
-  private end(lock: Lock, event: string): void {
-    clearTimeout(lock.timer);
-    this.byToken.delete(lock.token as string);
-    this.byIdempotencyKey.delete(lock.request.idempotency_key);
-    this.table.remove(lock, event);
-  }
-
-  private held({ key, token }: Request): Lock {
-    const lock = this.byToken.get(token);
-    if (lock && this.table.entry(key).holders.has(lock)) return lock;
+  private held({ key, token }: Request): Claim {
+    const lock = this.table.byToken.get(token);
+    if (lock?.keys.includes(key)) return lock;
     throw new CachalotError("not-held", "the lock is not held under this token");
   }
 
-  private owned(request: Request): Lock {
+  private owned(request: Request): Claim {
     const lock = this.held(request);
-    if (lock.secret === request.secret) return lock;
+    if ([request.secret, request.new_secret].includes(lock.secret)) return lock;
     throw new CachalotError("not-held", "the lock has another secret");
   }
 
   private rows(key: string): Body[] {
     const entry = this.table.entry(key);
-    const waiters = entry.waiters.size;
-    if (entry.holders.size === 0) return [{ key, waiters }];
-    return [...entry.holders]
-      .map(([{ token, owner }, { mode }]) => ({ key, waiters, token, owner, mode, holder: NAME }));
+    const waiters = entry.queue.length;
+    if (entry.holders.length === 0) return [{ key, waiters }];
+    return entry.holders.map((claim) => {
+      const { mode, permits, takes } = entry.demand(claim);
+      const demand = permits ? { permits, takes } : { mode };
+      return { key, waiters, token: claim.token, owner: claim.owner, holder: MEMBER, ...demand };
+    });
   }
 
   private answerWatches(key: string): void {
     const all = this.table.events;
     for (const [id, { request, respond }] of this.watches) {
-      if (request.key !== key) continue;
-      const events = all.slice(Number(request.cursor)).filter((event) => event.key === key);
+      if (!isWatched(request, key)) continue;
+      const events = all.slice(Number(request.cursor)).filter(({ key }) => isWatched(request, key));
       if (events.length === 0) continue;
       this.watches.delete(id);
       respond(ok({ events, cursor: String(all.length), missed: false }));
