@@ -7,10 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/**
- * A test double: real clients beside an agent in memory. It has no access rules, and detects no
- * deadlock.
- */
+/** A test double: real clients beside an agent in memory. It has no access rules. */
 public final class TestCluster implements AutoCloseable {
   private final MemoryAgent agent = new MemoryAgent();
   private final List<Client> clients = new CopyOnWriteArrayList<>();
@@ -18,7 +15,11 @@ public final class TestCluster implements AutoCloseable {
   /** Starts a cluster without locks. */
   public TestCluster() {}
 
-  /** Returns a new client, which stands for one process. */
+  /**
+   * Connects a client, which stands for one process.
+   *
+   * @return a new client, which is closed with this cluster
+   */
   public Client connect() {
     Client client = new ClientBuilder(Map.of()).connect(List.of(agent));
     clients.add(client);
@@ -28,6 +29,7 @@ public final class TestCluster implements AutoCloseable {
   /**
    * Makes the holders of a key lose it. When this returns, they are told to stop.
    *
+   * @param key the lock's key
    * @throws IllegalStateException if the key is not held
    */
   public void lose(String key) {

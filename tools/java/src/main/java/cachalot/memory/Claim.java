@@ -19,15 +19,29 @@ record Claim(String key, String mode, int permits, int takes) {
 
   static List<Claim> of(Fields acquire) {
     return Stream.concat(Stream.of(acquire), acquire.objects("also").stream())
-        .map(part -> new Claim(part.text("key"), part.has("mode") ? part.text("mode") : "exclusive",
-            part.number("permits").intValue(), Math.max(1, part.number("takes").intValue())))
-        .toList();
+        .map(Claim::read).toList();
   }
 
-  boolean fitsBeside(List<Claim> held) {
-    return permits > 0
-        ? takes + held.stream().mapToInt(Claim::takes).sum() <= permits
-        : held.stream().noneMatch(other -> CONFLICTS.get(mode).contains(other.mode));
+  private static Claim read(Fields part) {
+    int permits = part.number("permits").intValue();
+    int takes = part.has("takes") ? part.number("takes").intValue() : Math.min(permits, 1);
+    String mode = part.has("mode") ? part.text("mode") : "exclusive";
+    return new Claim(part.text("key"), mode, permits, takes);
+  }
+
+  /** The client has checked the rest. */
+  boolean isValid() {
+    return permits == 0 || mode.equals("exclusive");
+  }
+
+  boolean fitsBeside(Claim other) {
+    return permits > 0 || other.permits > 0
+        ? permits == other.permits && takes + other.takes <= permits
+        : !CONFLICTS.get(mode).contains(other.mode);
+  }
+
+  boolean includes(Claim other) {
+    return other.permits == 0 && CONFLICTS.get(mode).containsAll(CONFLICTS.get(other.mode));
   }
 
   boolean allowsWrites() {

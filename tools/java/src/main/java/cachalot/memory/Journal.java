@@ -13,9 +13,12 @@ final class Journal {
   private final Map<String, List<Fields>> notices = new HashMap<>();
   private final Map<String, Request> listeners = new HashMap<>();
 
-  void record(String kind, String key, Grant grant, String value) {
-    events.add(Fields.of("event", kind).with("key", key).with("token", grant.token)
-        .with("owner", grant.owner()).with("value", value));
+  void record(String kind, Grant grant) {
+    grant.keys.forEach(key -> record(kind, key, grant.describe()));
+  }
+
+  void record(String kind, String key, Fields details) {
+    events.add(Fields.of("event", kind).with("key", key).with(details));
     watches.removeIf(this::answer);
   }
 

@@ -5,14 +5,15 @@ import cachalot.io.Connection;
 import cachalot.io.Loop;
 import cachalot.io.Threads;
 import cachalot.json.Fields;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /** The routes of an agent, for the test double. All its state belongs to one thread. */
 public final class MemoryAgent implements Connection.Dialer {
-  private static final String NAME = "test";
+  private static final String NAME = LockTable.MEMBER;
   private static final String NOT_HELD = "the lock is not held";
 
   private final ScheduledThreadPoolExecutor thread =
@@ -44,12 +45,28 @@ public final class MemoryAgent implements Connection.Dialer {
 
   /** Ends the grants of a key, and returns their notices. */
   public List<Fields> lose(String key) {
-    return CompletableFuture.supplyAsync(() -> List.copyOf(table.find(key).holders).stream()
-        .map(grant -> table.lose(grant, "expired")).toList(), thread).join();
+    // In the common pool, a wait for a CompletableFuture would run other tasks.
+    Semaphore done = new Semaphore(0);
+    List<Fields> notices = new ArrayList<>();
+    thread.execute(() -> {
+      try {
+        List.copyOf(table.find(key).holders)
+            .forEach(grant -> notices.add(table.lose(grant, "expired")));
+      } finally {
+        done.release();
+      }
+    });
+    done.acquireUninterruptibly();
+    return notices;
   }
 
-  private void serve(String route, Request request) {
+  void serve(String route, Request request) {
     Fields body = request.body();
+    if (!Routes.isKnown(route, body)) {
+      request.refuse("invalid", "the test double does not know the route \"" + route
+          + "\", or one of its fields; use a real agent");
+      return;
+    }
     switch (route) {
       case "hello" -> request.succeed(Fields.of("name", NAME).with("id", NAME).with("cluster", NAME)
           .with("cluster_name", NAME).with("caller", NAME).with("ready", true));
@@ -61,7 +78,6 @@ public final class MemoryAgent implements Connection.Dialer {
         Fields report = renew(body);
         request.responder().accept(report.has("effect") ? 409 : 200, report);
       }
-      case "release", "value", "verify" -> serveHolder(route, request);
       case "revoke" -> revoke(request);
       case "notices" -> table.journal.listen(request);
       case "events" -> table.journal.watch(request);
@@ -69,19 +85,23 @@ public final class MemoryAgent implements Connection.Dialer {
       case "lock" -> request.succeed(Fields.of("locks", describe(body.text("key")))
           .with("value", table.find(body.text("key")).value));
       case "locks" -> request.succeed(Fields.of("locks", table.entries.keySet().stream()
-          .filter(key -> key.startsWith(body.text("prefix")))
+          .filter(key -> key.startsWith(body.text("prefix"))).sorted(LockTable.KEY_ORDER)
           .flatMap(key -> describe(key).stream()).toList()));
-      default -> request.refuse("invalid", "the test double has no route " + route);
+      default -> serveHolder(route, request);
     }
   }
 
   /** A client that was paused repeats its open requests on a new connection. */
   private void acquire(Request request) {
     Grant earlier = table.byIdempotencyKey.get(request.body().text("idempotency_key"));
-    if (earlier != null) {
-      table.end(earlier, earlier.token == null ? "gave-up" : "released");
+    if (earlier == null) {
+      table.acquire(request);
+      return;
     }
-    table.acquire(request);
+    earlier.request = request;
+    if (earlier.token != null) {
+      table.confirm(earlier);
+    }
   }
 
   private void cancel(Request request) {
@@ -89,17 +109,18 @@ public final class MemoryAgent implements Connection.Dialer {
     if (grant != null && grant.token == null) {
       table.withdraw(grant, "withdrawn");
     } else if (grant != null) {
-      table.end(grant, "released");
+      table.end(grant, "released", "");
     }
     request.succeed(new Fields());
   }
 
   private Fields renew(Fields lock) {
     Grant grant = table.byToken.get(lock.text("token"));
-    if (grant == null || !grant.secret.equals(lock.text("secret"))) {
+    if (grant == null || !grant.hasSecretOf(lock)) {
       return Request.failure("not-held", NOT_HELD);
     } else if (grant.mustRelease != null) {
-      return Request.failure("not-held", NOT_HELD).with("must_release", grant.mustRelease);
+      return Request.failure("not-held", NOT_HELD)
+          .with("must_release", lock.has("new_secret") ? null : grant.mustRelease);
     }
     grant.secret = lock.has("new_secret") ? lock.text("new_secret") : grant.secret;
     return table.extend(grant, lock);
@@ -109,47 +130,34 @@ public final class MemoryAgent implements Connection.Dialer {
     Fields body = request.body();
     String key = body.text("key");
     Grant grant = table.byToken.get(body.text("token"));
-    LockTable.Entry entry = table.find(key);
-    if (!entry.holders.contains(grant)) {
+    Entry entry = table.find(key);
+    if (!entry.holders.contains(grant) || !route.equals("verify") && !grant.hasSecretOf(body)) {
       request.refuse("not-held", NOT_HELD);
       return;
     } else if (route.equals("release")) {
-      release(grant, entry, body);
+      table.end(grant, body.flag("lost") ? "lost" : "released", body.text("heir"));
     } else if (route.equals("value") && !grant.on(key).allowsWrites()) {
       request.refuse("invalid", "a write needs the mode exclusive or protected-write");
       return;
     } else if (route.equals("value")) {
-      entry.value = body.text("value");
-      entry.valueStays = body.flag("stays");
-      table.journal.record("value-set", key, grant, entry.value);
+      write(grant, entry, body);
     }
     request.succeed(new Fields());
   }
 
-  private void release(Grant grant, LockTable.Entry entry, Fields body) {
-    entry.waiters.stream()
-        .filter(each -> body.has("heir") && each.owner().equals(body.text("heir")))
-        .findFirst().ifPresent(heir -> {
-          entry.waiters.remove(heir);
-          entry.waiters.add(0, heir);
-        });
-    if (body.flag("lost")) {
-      table.lose(grant, "lost");
-    } else {
-      table.end(grant, "released");
+  private void write(Grant grant, Entry entry, Fields body) {
+    long number = body.number("number").longValue();
+    if (number == 0 || number > grant.lastWrite) {
+      grant.lastWrite = number;
+      entry.value = body.text("value");
+      entry.valueStays = body.flag("stays") && !entry.value.isEmpty();
+      table.journal.record("value-set", entry.key, grant.describe().with("value", entry.value));
     }
   }
 
   private void revoke(Request request) {
-    String key = request.body().text("key");
-    List<Grant> holders = table.find(key).holders;
-    for (Grant grant : holders) {
-      grant.mustRelease =
-          Fields.of("reason", "revoked").with("text", request.body().text("reason"));
-      table.journal.record("revoked", key, grant, null);
-      table.journal.tell(
-          grant, Fields.of("token", grant.token).with("must_release", grant.mustRelease));
-    }
+    List<Grant> holders = table.find(request.body().text("key")).holders;
+    holders.forEach(grant -> table.revoke(grant, request.body().text("reason")));
     if (holders.isEmpty()) {
       request.refuse("not-held", NOT_HELD);
     } else {
@@ -158,10 +166,10 @@ public final class MemoryAgent implements Connection.Dialer {
   }
 
   private List<Fields> describe(String key) {
-    LockTable.Entry entry = table.find(key);
+    Entry entry = table.find(key);
     Fields lock = Fields.of("key", key).with("waiters", entry.waiters.size());
     return entry.holders.isEmpty() ? List.of(lock) : entry.holders.stream()
-        .map(grant -> Fields.of("token", grant.token).with(lock).with("owner", grant.owner())
+        .map(grant -> grant.describe().with(lock)
             .with("holder", NAME).with("mode", grant.on(key).mode()))
         .toList();
   }
