@@ -9,6 +9,7 @@ filegroup(
         "adapters/*.py",
     ]) + [
         "//tests/released:survey.py",
+        "//tests/runner:needs",
         "//tools:cachalot",
         "//tools/docs:clients.md",
     ],
@@ -47,6 +48,7 @@ sh_test(
 
 sh_test(
     name = "mutants_test",
+    timeout = "long",
     srcs = ["//tests/tools/python:python_test.sh"],
     args = ["tests/conformance/mutants_test.py"],
     data = [

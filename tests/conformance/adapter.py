@@ -21,12 +21,15 @@ class Pending:
         self.request = request
         self.future = concurrent.futures.Future()
 
-    def result(self, *outcomes):
-        """The response, which must have one of these outcomes; by default, ok."""
+    def response(self):
         try:
-            response = self.future.result(PATIENCE_S)
+            return self.future.result(PATIENCE_S)
         except concurrent.futures.TimeoutError:
             raise Broken(f"no response to {self.request} in {PATIENCE_S} s") from None
+
+    def result(self, *outcomes):
+        """The response, which must have one of these outcomes; by default, ok."""
+        response = self.response()
         outcomes = outcomes or ("ok",)
         expect(response["outcome"] in outcomes, f"{self.request} got {response}, not {outcomes}")
         return response

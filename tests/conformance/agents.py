@@ -145,13 +145,16 @@ class World:
         relay = Relay(agent.clients) if over_tls else Relay(agent.socket, path)
         return self.enter(relay)
 
-    def client(self, *addresses, **files):
+    def client(self, *addresses, launcher=(), **files):
         environment = {}
         if self.site is not None:
             files = self.site.files("app") | files
             environment = {f"CACHALOT_CLIENT_{name}": str(path) for name, path in files.items()}
             environment["CACHALOT_AGENT"] = ",".join(addresses or [self.hub.socket])
-        return self.enter(Adapter(self._command, environment))
+        return self.enter(Adapter([*launcher, *self._command], environment))
+
+    def double(self):
+        return self.enter(Adapter([*self._command, "--double"], {}))
 
     def expect_kept(self, client, lock, at=None):
         """The lock gets to the agent `at`, and the client has never lost it."""

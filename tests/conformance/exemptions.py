@@ -20,6 +20,10 @@ _OUTSIDE_THE_CORE = (
     " and renews on request or after progress."
 )
 _DRIVER = "What a core tells its driver differs by language, and is not part of the contract."
+_ONLY_LIBRARIES = (
+    "It simulates a suspend, and compares a test double with an agent, only in Python, Go, Node.js"
+    " and Java."
+)
 
 EXEMPTIONS = [Exemption(*each) for each in [
     # Features that a client lacks.
@@ -68,6 +72,10 @@ EXEMPTIONS = [Exemption(*each) for each in [
      "Renew when a quarter of the latest `valid_ms` has passed."),
     ("follows-hold", {PYTHON, GO, NODE}, MANUAL,
      "Only Java follows a revocation while a release waits for the end of a minimum hold"),
+
+    # What an adapter cannot reach. The test cluster of C++ is a real member.
+    ("suspend", {CPP, COMMANDS}, CONTRACT, _ONLY_LIBRARIES),
+    ("double", {CPP, COMMANDS}, CONTRACT, _ONLY_LIBRARIES),
 
     # What a core adapter cannot reach. The rules for processes check a close and certificates.
     ("core-close", {CPP, COMMANDS}, MANUAL, _OUTSIDE_THE_CORE),

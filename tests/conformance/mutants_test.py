@@ -24,6 +24,10 @@ PYTHON = [
     ("1.7", False, "_acquisition.py", "{} if link.peer.is_old else holder.who", "{}"),
     ("2.3", False, "_holder.py", 'body["number"] = next(holder.numbers)', "pass"),
     ("6.2", False, "_tls.py", "if not all(any(is_signed_by", "if False and all(any(is_signed_by"),
+    ("1.1", False, "_clock.py", 'reader("CLOCK_BOOTTIME")', 'reader("CLOCK_MONOTONIC")'),
+    ("3.6", False, "_tls.py", "next(self._turns) % len(addresses)", "0"),
+    ("5.3", False, "_loan.py", "else:\n            self.pass_on",
+     'elif "notices" not in reply.body:\n            self.pass_on'),
 ]
 GO = [
     ("1.1", True, "internal/holder/leases.go", "Min(sentAt+promise", "Min(s.timers.Now+promise"),
@@ -32,6 +36,9 @@ GO = [
     ("3.4", True, "internal/holder/chooser.go", "&& !maySucceed", "&& !maySucceed && false"),
     ("3.4", True, "internal/holder/chooser.go", "if isUsed && hello", "if hello"),
     ("6.1", False, "remote.go", "if c.revoked[", "if false && c.revoked["),
+    ("1.1", False, "driver.go", "d.now, d.outages = boottime.Now,",
+     "start := time.Now(); d.now, d.outages = func() time.Duration { return time.Since(start) },"),
+    ("3.6", False, "agent.go", "(a.turn-1)%len(a.addresses)", "0"),
 ]
 # Mutants of tests/mutants, in the holder of the library and of the commands.
 CPP = [("1.3", "holder_releases_when_told"), ("3.4", "holder_changes_its_cluster")]

@@ -47,12 +47,12 @@ class Pair:
 
 
 class Relay:
-    def __init__(self, agent, path=None):
+    def __init__(self, agent, path=None, at=("127.0.0.1", 0)):
         self._agent = agent
         if path:
             self._listener = socket.create_server(path, family=socket.AF_UNIX)
         else:
-            self._listener = socket.create_server(("127.0.0.1", 0))
+            self._listener = socket.create_server(at)
         self.address = path or "%s:%d" % self._listener.getsockname()
         self.pairs = []
         self.is_down = False

@@ -1,6 +1,7 @@
 """What a rule is, and how it fails."""
 
 import collections
+import subprocess
 import time
 
 # Shorter than the first lease of a lock, so that its end passes no rule.
@@ -14,6 +15,10 @@ RULES = []
 
 class Broken(Exception):
     pass
+
+
+class Skipped(Exception):
+    """The machine lacks something that the rule needs."""
 
 
 def rule(name, *needs, kind="agents"):
@@ -53,6 +58,19 @@ def expect(condition, complaint):
     """`complaint` is a text or, where that is costly to make, a function that returns it."""
     if not condition:
         raise Broken(complaint() if callable(complaint) else complaint)
+
+
+def require_of_machine(feature: str) -> None:
+    command = ["tests/runner/needs.sh", "a rule of the conformance suite", feature]
+    probe = subprocess.run(command, capture_output=True, text=True)
+    if probe.returncode == 77:
+        raise Skipped(f"the machine lacks {feature}")
+    expect(probe.returncode == 0, probe.stdout + probe.stderr)
+
+
+def to_seeds(text):
+    first, _, last = text.partition("..")
+    return range(int(first), int(last or first) + 1)
 
 
 def await_true(what, condition, patience_s=PATIENCE_S):

@@ -16,6 +16,8 @@ from tests.conformance import (
     certificate_rules,
     contract_rules,
     custody_rules,
+    double_rules,
+    driver_rules,
     failover_rules,
     feature_rules,
     recipe_rules,
@@ -27,7 +29,7 @@ from tests.conformance import (
 from tests.conformance.agents import Agent, Site, World
 from tests.conformance.core_adapter import CoreAdapter
 from tests.conformance.histories import check_history
-from tests.conformance.rules import RULES, Broken
+from tests.conformance.rules import RULES, Broken, Skipped, to_seeds
 from tests.conformance.virtual_world import VirtualWorld
 
 __all__ = [
@@ -35,6 +37,8 @@ __all__ = [
     "certificate_rules",
     "contract_rules",
     "custody_rules",
+    "double_rules",
+    "driver_rules",
     "failover_rules",
     "feature_rules",
     "recipe_rules",
@@ -88,6 +92,9 @@ def _report(rules, features, make_world, parallel):
             if rule not in chosen:
                 lacking = ", ".join(rule.needs - features)
                 print(f"skipped {rule.name}: {rule.title} (exempt from {lacking})")
+            elif isinstance(reason := results[rule.check].exception(), Skipped):
+                chosen.remove(rule)
+                print(f"skipped {rule.name}: {rule.title} ({reason})")
             elif complaint := results[rule.check].result():
                 print(f"BROKEN  {rule.name}: {rule.title}: {complaint}", flush=True)
             else:
@@ -130,11 +137,6 @@ def _print_step(now_ms, events, output):
         print(f"{now_ms:.3f}", json.dumps(event))
 
 
-def _to_seeds(text):
-    first, _, last = text.partition("..")
-    return range(int(first), int(last or first) + 1)
-
-
 def _run_core(options):
     broken = [] if options.seeds else run(options.adapter, ["core"], None, options.rule)
     if not options.rule:
@@ -152,7 +154,7 @@ def main():
     choice = parser.add_mutually_exclusive_group()
     choice.add_argument("--rule", default="", metavar="PREFIX", help="run only these rules")
     choice.add_argument(
-        "--seeds", type=_to_seeds, metavar="A[..B]", help="run only these histories"
+        "--seeds", type=to_seeds, metavar="A[..B]", help="run only these histories"
     )
     parser.add_argument("--trace", action="store_true", help="print the steps of each history")
     parser.add_argument(

@@ -5,6 +5,9 @@ import sys
 import threading
 import time
 
+# The package takes its clocks when it is imported.
+from tests.conformance.adapters import python_suspend
+
 import cachalot
 import cachalot.testing
 from tests.conformance.adapters.serving import serve
@@ -60,8 +63,9 @@ class Adapter:
             if self.failure:
                 raise self.failure
             return getattr(self, request["op"])(**fields) or {}
-        except cachalot.Error as error:
-            return {"outcome": OUTCOMES.get(type(error), "refused"), "text": str(error)}
+        except (cachalot.Error, ValueError) as error:
+            outcome = OUTCOMES.get(type(error), "refused")
+            return {"outcome": outcome, "text": str(error), "detail": type(error).__name__}
 
     def keep(self, id, lock, work=False):
         self.objects[id] = lock
@@ -71,6 +75,8 @@ class Adapter:
 
     def acquire(self, id, key, wait_ms, ttl_ms=None, hold_ms=0, work=False, **options):
         options |= {"wait": wait_ms / 1000, "hold_at_least": hold_ms / 1000}
+        options["delay"] = options.pop("delay_ms", 0) / 1000
+        options["holding"] = [self.objects[each["lock"]] for each in options.get("holding", ())]
         if ttl_ms is not None:
             options["ttl"] = ttl_ms / 1000
         return self.keep(id, self.client.lock(key, cancel=self.cancellations[id], **options), work)
@@ -87,9 +93,11 @@ class Adapter:
             time.sleep(0.01)
 
     def release(self, id, lock, heir=None):
+        response = {}
+
         def release():
             if heir:
-                self.objects[lock].hand_over(heir)
+                response["detail"] = self.objects[lock].hand_over(heir)
             else:
                 self.objects[lock].release()
 
@@ -97,20 +105,26 @@ class Adapter:
             self.blocks.pop(lock).end(release)
         else:
             release()
+        return response
+
+    def suspend(self, id, duration_ms):
+        python_suspend.suspend(duration_ms / 1000)
 
     def close(self, id):
         self.client.close()
 
-    def write(self, id, lock, value):
-        self.objects[lock].set_value(value, stays=True)
+    def write(self, id, lock, value, stays=True):
+        self.objects[lock].set_value(value, stays=stays)
 
     def get(self, id, key):
-        state = self.client.get(key)
+        state = self.client.get(key, events=True)
         tokens = [str(holder.token) for holder in state.holders]
-        return {"tokens": tokens, "value": state.value.decode(), "waiters": len(state.waiters)}
+        value, waiters = state.value.decode(), len(state.waiters)
+        return {"tokens": tokens, "value": value, "waiters": waiters, "detail": repr(state)}
 
     def list(self, id, prefix):
-        return {"keys": [holder.key for holder in self.client.locks(prefix)]}
+        holders = self.client.locks(prefix)
+        return {"keys": [holder.key for holder in holders], "detail": repr(holders)}
 
     def verify(self, id, key, token):
         self.client.verify(key, token)
@@ -118,11 +132,13 @@ class Adapter:
     def revoke(self, id, key):
         self.client.revoke(key, "conformance")
 
-    def watch(self, id, key):
-        self.objects[id] = self.client.watch(key)
+    def watch(self, id, key, is_prefix=False):
+        self.objects[id] = self.client.watch(key, prefix=is_prefix)
 
     def next(self, id, watch):
-        return {"kind": next(self.objects[watch]).kind}
+        event = next(self.objects[watch])
+        fields = {"kind": event.kind, "key": event.key, "owner": event.owner}
+        return fields | {"token": str(event.token), "detail": repr(event)}
 
     def campaign(self, id, name, label, value):
         election = self.client.election(name, label=label)

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import process from "node:process";
 import { createInterface } from "node:readline";
+import { suspend } from "./suspend.mjs";
 import { CachalotError, connect, LockLostError } from "cachalot";
 import { Cluster } from "cachalot/testing";
 
@@ -30,10 +31,13 @@ const inside = (run) => new Promise((resolve, reject) => {
 });
 
 const operations = {
-  acquire: ({ id, key, wait_ms, ttl_ms, hold_ms, owner, mode, permits, also, work }) =>
+  acquire: ({ id, key, wait_ms, ttl_ms, hold_ms, owner, mode, permits, also, work, ...more }) =>
     enter(id, (signal) => {
       const options = {
         waitMs: wait_ms, ttlMs: ttl_ms, holdAtLeastMs: hold_ms, owner, mode, permits, also, signal,
+        ...more.takes && { takes: more.takes },
+        ...more.delay_ms && { delayMs: more.delay_ms },
+        ...more.holding && { holding: more.holding.map(({ lock }) => holds.get(lock).lock) },
       };
       if (!work) return client.acquire(key, options);
       return inside((callback) => client.withLock(key, options, callback));
@@ -42,6 +46,7 @@ const operations = {
   adopt: ({ id, ticket, ttl_ms }) =>
     enter(id, (signal) => client.adopt(ticket, { ttlMs: ttl_ms, signal })),
   close: () => client.close(),
+  suspend: ({ duration_ms }) => suspend(duration_ms),
   lose: ({ key }) => client.lose(key),
   cancel: ({ lock }) => holds.get(lock).cancel.abort(),
   state: ({ lock }) => ({ valid: holds.get(lock).lock.remainingMs > 0 }),
@@ -57,20 +62,24 @@ const operations = {
       if (!(valid && error instanceof LockLostError)) throw error;
     });
   },
-  write: ({ lock, value }) => holds.get(lock).lock.setValue(value, { stays: true }),
+  write: ({ lock, value, stays = true }) => holds.get(lock).lock.setValue(value, { stays }),
   async get({ key }) {
-    const { holders, value, waiters } = await client.get(key);
-    return { tokens: holders.map(({ token }) => String(token)), value, waiters };
+    const detail = await client.get(key);
+    const { holders, value, waiters } = detail;
+    return { tokens: holders.map(({ token }) => String(token)), value, waiters, detail };
   },
-  list: async ({ prefix }) => ({ keys: (await client.list(prefix)).map(({ key }) => key) }),
+  async list({ prefix }) {
+    const detail = await client.list(prefix);
+    return { keys: detail.map(({ key }) => key), detail };
+  },
   verify: async ({ key, token }) =>
     ({ outcome: await client.verify(key, token) ? "ok" : "not-held" }),
   revoke: ({ key }) => client.revoke(key, "revoked by the adapter"),
-  async watch({ id, key }) {
-    watches.set(id, client.watch(key));
+  async watch({ id, key, is_prefix }) {
+    watches.set(id, is_prefix ? client.watchPrefix(key) : client.watch(key));
     await watches.get(id).next();
   },
-  next: async ({ watch }) => ({ kind: (await watches.get(watch).next()).value.kind }),
+  next: async ({ watch }) => JSON.parse(JSON.stringify((await watches.get(watch).next()).value)),
   async campaign({ id, name, label, value }) {
     const { token } = await enter(id, (signal) =>
       inside((callback) => client.campaign(name, { owner: label, signal }, callback)));
@@ -97,5 +106,6 @@ createInterface({ input: process.stdin }).on("close", () => process.exit()).on("
   const request = JSON.parse(line);
   Promise.resolve(request).then(operations[request.op]).then(
     (result) => print({ id: request.id, outcome: "ok", ...result }),
-    (error) => print({ id: request.id, outcome: outcomeOf(error), text: error.message }));
+    (error) => print(
+      { id: request.id, outcome: outcomeOf(error), text: error.message, detail: error.code }));
 });

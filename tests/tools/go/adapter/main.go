@@ -6,11 +6,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"sync"
 	"time"
 
 	"example.com/cachalot"
+	"example.com/cachalot/internal/boottime"
 )
 
 type object = map[string]any
@@ -21,11 +23,16 @@ type request struct {
 	Name, Label, Value, Ticket   string
 	Mode                         cachalot.Mode
 	Also                         []string
-	Work                         bool
+	Takes                        int
+	Holding                      []struct{ Lock int }
+	Work, Stays                  bool
+	IsPrefix                     bool           `json:"is_prefix"`
 	Token                        cachalot.Token `json:",string"`
 	TTL                          time.Duration  `json:"ttl_ms"`
 	Wait                         time.Duration  `json:"wait_ms"`
 	Hold                         time.Duration  `json:"hold_ms"`
+	Delay                        time.Duration  `json:"delay_ms"`
+	Duration                     time.Duration  `json:"duration_ms"`
 }
 
 type adapter struct {
@@ -57,7 +64,7 @@ func main() {
 	}
 	say(object{"client": "Go"})
 	for input := json.NewDecoder(os.Stdin); ; {
-		r := request{TTL: time.Hour / time.Millisecond}
+		r := request{TTL: time.Hour / time.Millisecond, Stays: true}
 		if input.Decode(&r) != nil {
 			break
 		}
@@ -67,6 +74,9 @@ func main() {
 			response := object{"id": r.ID, "outcome": "ok"}
 			if err := a.run(ctx, &r, response); err != nil {
 				response["outcome"], response["text"] = outcomeOf(err), err.Error()
+				if failure := (*cachalot.Error)(nil); errors.As(err, &failure) {
+					response["detail"] = fmt.Sprintf("%v %+v", failure.Reason, failure.Holder)
+				}
 			}
 			say(response)
 		}()
@@ -104,7 +114,11 @@ func (a *adapter) take(ctx context.Context, r *request) (*cachalot.HeldLock, err
 		return lock, err
 	}
 	options := cachalot.Options{Wait: r.Wait * time.Millisecond, HoldAtLeast: r.Hold * time.Millisecond,
-		Owner: r.Owner, Mode: r.Mode, Permits: r.Permits}
+		Owner: r.Owner, Mode: r.Mode, Permits: r.Permits, Takes: r.Takes, Delay: r.Delay * time.Millisecond}
+	for _, each := range r.Holding {
+		lock, _ := a.objects.Load(each.Lock)
+		options.Holding = append(options.Holding, lock.(*cachalot.HeldLock).Token())
+	}
 	if r.Wait == 0 {
 		options.Wait = cachalot.NoWait
 	}
@@ -125,12 +139,15 @@ func (a *adapter) run(ctx context.Context, r *request, response object) (err err
 				lock.Context() // marks it as in use
 			}
 			response["token"], response["value"] = lock.Token().String(), lock.Value()
+			response["detail"] = lock.Values()
 		}
 	case "cancel":
 		cancel, _ := a.cancellations.Load(r.Lock)
 		cancel.(context.CancelFunc)()
 	case "close":
 		return a.Close()
+	case "suspend":
+		boottime.SimulateSuspend(r.Duration * time.Millisecond)
 	case "state":
 		response["valid"] = lock.Remaining() > 0
 	case "await_stop":
@@ -139,9 +156,9 @@ func (a *adapter) run(ctx context.Context, r *request, response object) (err err
 		if r.Heir == "" {
 			return lock.Release()
 		}
-		_, err = lock.HandOver(r.Heir)
+		response["detail"], err = lock.HandOver(r.Heir)
 	case "write":
-		return lock.SetValue(ctx, r.Value, true)
+		return lock.SetValue(ctx, r.Value, r.Stays)
 	case "detach":
 		response["ticket"], err = lock.Detach(time.Minute)
 	case "verify":
@@ -168,22 +185,24 @@ func (a *adapter) read(ctx context.Context, r *request, response object) error {
 			names = append(names, holder.Token.String())
 		}
 		response["tokens"], response["value"], response["waiters"] = names, state.Value, len(state.Waiters)
+		response["detail"] = fmt.Sprintf("%+v", state)
 		return nil
 	case "list":
 		locks, err := a.List(ctx, r.Prefix)
 		for _, lock := range locks {
 			names = append(names, lock.Key)
 		}
-		response["keys"] = names
+		response["keys"], response["detail"] = names, fmt.Sprintf("%+v", locks)
 		return err
 	case "watch":
-		watcher, err := a.Watch(ctx, r.Key, nil)
+		watcher, err := a.Watch(ctx, r.Key, &cachalot.WatchOptions{Prefix: r.IsPrefix})
 		a.objects.Store(r.ID, watcher)
 		return err
 	case "next":
 		watcher, _ := a.objects.Load(r.Watch)
 		event, err := watcher.(*cachalot.Watcher).Next(ctx)
-		response["kind"] = event.Kind
+		response["kind"], response["key"], response["owner"] = event.Kind, event.Key, event.Owner
+		response["token"], response["detail"] = event.Token.String(), fmt.Sprintf("%+v", event)
 		return err
 	case "leader":
 		leader, err := a.Election(r.Name).Leader(ctx)

@@ -1,6 +1,7 @@
 import cachalot.CachalotException;
 import cachalot.Client;
 import cachalot.Election;
+import cachalot.Event;
 import cachalot.HeldLock;
 import cachalot.LockOptions;
 import cachalot.LockState;
@@ -78,7 +79,7 @@ public final class Adapter {
     } catch (CachalotException e) {
       String cause = e.reason().name().toLowerCase(Locale.ROOT).replace('_', '-');
       response.with("outcome", Outcomes.of(cause, e.mayHaveTakenEffect()))
-          .with("text", e.getMessage());
+          .with("text", e.getMessage()).with("detail", cause);
     } catch (InterruptedException e) {
       response.with("outcome", "cancelled").with("text", "interrupted");
     } catch (IllegalArgumentException | IllegalStateException e) {
@@ -106,19 +107,11 @@ public final class Adapter {
           lock.release();
         }
       }
-      case "write" -> lock.setValue(request.text("value"), true);
-      case "get" -> {
-        LockState state = client().get(key);
-        response.with("value", state.value()).with("waiters", state.waiters()).with("tokens",
-            state.holders().stream().map(holder -> Long.toString(holder.token())).toList());
-      }
-      case "list" -> response.with(
-          "keys", client().list(request.text("prefix")).stream().map(LockSummary::key).toList());
+      case "write" ->
+          lock.setValue(request.text("value"), !request.has("stays") || request.flag("stays"));
       case "verify" -> response.with("outcome",
           client().verify(key, Long.parseLong(request.text("token"))) ? "ok" : "not-held");
       case "revoke" -> client().revoke(key, "conformance");
-      case "watch" -> watches.put(request.number("id"), client().watch(key));
-      case "next" -> response.with("kind", watches.get(request.number("watch")).next().kind());
       case "campaign" -> {
         Election election = client().election(request.text("name"));
         election.proclaim(
@@ -135,6 +128,32 @@ public final class Adapter {
           : client().adopt(request.text("ticket")), response);
       case "close" -> client().close();
       case "lose" -> cluster.lose(key);
+      case "suspend" -> Suspend.simulate(duration(request, "duration_ms"));
+      default -> read(request, response);
+    }
+  }
+
+  private void read(Fields request, Fields response) throws InterruptedException {
+    String key = request.text("key");
+    switch (request.text("op")) {
+      case "get" -> {
+        LockState state = client().get(key);
+        response.with("value", state.value()).with("waiters", state.waiters()).with("tokens",
+            state.holders().stream().map(holder -> Long.toString(holder.token())).toList());
+        response.with("detail", state.toString());
+      }
+      case "list" -> {
+        List<LockSummary> found = client().list(request.text("prefix"));
+        response.with("keys", found.stream().map(LockSummary::key).toList())
+            .with("detail", found.toString());
+      }
+      case "watch" -> watches.put(request.number("id"),
+          request.flag("is_prefix") ? client().watchPrefix(key) : client().watch(key));
+      case "next" -> {
+        Event event = watches.get(request.number("watch")).next();
+        response.with("kind", event.kind()).with("key", event.key()).with("owner", event.owner())
+            .with("token", Long.toString(event.token())).with("detail", event.toString());
+      }
       default -> throw new IllegalArgumentException("no such operation: " + request);
     }
   }
@@ -152,8 +171,14 @@ public final class Adapter {
           Mode.valueOf(request.text("mode").toUpperCase(Locale.ROOT).replace('-', '_')));
     }
     if (request.has("permits")) {
-      options = options.permits(request.number("permits").intValue(), 1);
+      options = options.permits(request.number("permits").intValue(),
+          Math.max(1, request.number("takes").intValue()));
     }
+    if (request.has("delay_ms")) {
+      options = options.delay(duration(request, "delay_ms"));
+    }
+    options = options.holding(request.objects("holding").stream()
+        .map(each -> locks.get(each.number("lock"))).toArray(HeldLock[]::new));
     for (String other : request.texts("also")) {
       options = options.also(other, Mode.EXCLUSIVE);
     }
