@@ -15,12 +15,16 @@ from tests.conformance import rules, suite
 from tests.conformance.agents import World
 from tests.conformance.core_adapter import CoreAdapter
 from tests.conformance.histories import check_history
+from tests.conformance.holding import WAYS
 from tests.conformance.mutant_sites import sites_of
 from tests.conformance.virtual_world import VirtualWorld
 
 # A mutant that hangs is caught after this time.
 _PATIENCE_S = 8
 _PYTHON_CORE = "acquisition", "calls", "chooser", "holder", "leases", "shared", "timers"
+_PYTHON_DRIVER = "clock", "connection", "driver", "grant", "loan", "transport"
+PARTS = "core", "certificates", "driver"
+_RULES_AT_ONCE = 12
 
 
 def _run(*command, cwd, **environment):
@@ -31,6 +35,7 @@ class Python:
     folders = ["tools/python"]
     core = [f"tools/python/cachalot/_{name}.py" for name in _PYTHON_CORE]
     certificates = [f"tools/python/cachalot/_{name}.py" for name in ("revocation", "tls", "x509")]
+    driver = [f"tools/python/cachalot/_{name}.py" for name in _PYTHON_DRIVER]
 
     def prepare(self, copy):
         pass
@@ -46,6 +51,10 @@ class Python:
 class Go(Python):
     folders = ["tools/go", "tests/tools/go"]
     core, certificates = ["tools/go/internal/holder/*.go"], ["tools/go/remote.go"]
+    driver = [
+        f"tools/go/{name}.go"
+        for name in ("agent", "driver", "held_lock", "internal/boottime/boottime", "stream")
+    ]
 
     def build(self, copy, changed):
         build = "go", "build", "-buildvcs=false", "-trimpath", "-o", copy / "adapter", "./adapter"
@@ -60,6 +69,9 @@ class Node:
     core = ["tools/node/dist/core/*.js"]
     certificates = [
         f"tools/node/dist/transport/{name}.js" for name in ("credentials", "revocations")
+    ]
+    driver = ["tools/node/dist/session.js"] + [
+        f"tools/node/dist/transport/{name}.js" for name in ("clock", "driver", "remote", "stream")
     ]
 
     def prepare(self, copy):
@@ -82,6 +94,7 @@ class Java:
         f"tools/java/src/main/java/cachalot/trust/{name}.java"
         for name in ("AgentTrust", "CertificateFiles", "Pem", "PrivateKeys")
     ]
+    driver = ["tools/java/src/main/java/cachalot/io/*.java"]
 
     def prepare(self, copy):
         sources = [each for each in copy.rglob("*.java") if each.name != "module-info.java"]
@@ -122,16 +135,35 @@ def _check_core(command, reference):
         return complaint
 
 
-def _check_certificates(command, program):
+def _rules_of_drivers():
+    """A driver treats all ways of holding a lock alike. Most mutants fail the first rules."""
+    other_ways = tuple(f"({way.title})" for way in WAYS[1:])
+    found = suite.rules_of(["any"]) + suite.rules_of(["agents"])
+    return [each for each in found if not each.title.endswith(other_ways) and each.name != "double"]
+
+
+def _check_processes(command, program, chosen):
     with suite.open_site(program) as site:
         try:
             features = suite.features_of(site, command)
         except rules.Broken as error:
             return str(error)
-        for rule in suite.rules_of(["agents"], "6"):
-            if rule.needs <= features:
-                if complaint := suite.check(rule, lambda stack: World(site, command, stack)):
-                    return complaint
+        complaints = []
+
+        def check(rule):
+            if not complaints and rule.needs <= features:
+                try:
+                    complaint = suite.check(rule, lambda stack: World(site, command, stack))
+                except subprocess.TimeoutExpired as error:
+                    complaint = str(error)
+                except rules.Skipped:
+                    return
+                if complaint:
+                    complaints.append(f"{rule.name}: {complaint}")
+
+        with concurrent.futures.ThreadPoolExecutor(_RULES_AT_ONCE) as pool:
+            list(pool.map(check, chosen))
+        return complaints[0] if complaints else None
 
 
 def try_mutant(options, original, path, site):
@@ -147,7 +179,9 @@ def try_mutant(options, original, path, site):
         except subprocess.CalledProcessError:
             return False
         if any(map(path.match, client.certificates)):
-            return _check_certificates(adapter, options.cachalot)
+            return _check_processes(adapter, options.cachalot, suite.rules_of(["agents"], "6"))
+        if any(map(path.match, client.driver)):
+            return _check_processes(adapter, options.cachalot, _rules_of_drivers())
         return _check_core(core, options.reference)
 
 
@@ -155,7 +189,7 @@ def measure(options, original, pool):
     client = CLIENTS[options.client]()
     paths = [
         sorted(p.relative_to(original) for each in patterns for p in original.glob(each))
-        for patterns in (client.core, client.certificates)
+        for patterns in (getattr(client, part) for part in options.part or PARTS)
     ]
     for first, *_ in paths:
         if (complaint := try_mutant(options, original, first, None)) is not None:
@@ -186,6 +220,7 @@ def main():
     parser.add_argument("--cachalot", required=True, metavar="PATH", help="the program")
     parser.add_argument("--reference", type=shlex.split, metavar="COMMAND", help="as for the suite")
     parser.add_argument("--sample", type=int, default=60, help="how many mutants")
+    parser.add_argument("--part", action="append", choices=PARTS, help="by default, all")
     parser.add_argument("--seed", type=int, default=1, help="chooses the sample")
     options = parser.parse_args()
     client = CLIENTS[options.client]()
