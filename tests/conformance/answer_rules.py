@@ -309,7 +309,7 @@ def the_events_of_a_closed_connection_are_ignored(world):
     expect(world.is_usable("k") and "late" not in call.result["text"], f"it heard: {call.result}")
 
 
-@core_rule("2.1", "holding")
+@core_rule("2.1")
 def an_acquire_is_answered_although_a_lock_that_it_holds_has_ended(world):
     for key in "revoked", "unknown":
         world.hold(key, MINUTE)

@@ -191,7 +191,7 @@ class Comparison:
         self._agent.post("release", key=key, token=token, secret=self._secret, lost=True)
 
 
-@rule("double", "double", "holding")
+@rule("double", "double")
 def a_test_double_gives_the_results_and_events_of_an_agent(world: World) -> None:
     # The member of every double has this name.
     agent = world.agent(name="test", session="1m")

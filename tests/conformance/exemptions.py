@@ -31,7 +31,6 @@ EXEMPTIONS = [Exemption(*each) for each in [
     ("hold", {CPP, COMMANDS}, MANUAL, "a minimum hold, which outlasts the process"),
     ("tickets", {CPP, COMMANDS}, MANUAL, "tickets, which pass a lock to another process"),
     ("many", {COMMANDS}, MANUAL, "many locks on one connection"),
-    ("holding", {NODE}, MANUAL, "conversion and deadlock detection"),
     ("manual", {NODE, JAVA}, MANUAL, "a lock that the application renews"),
     ("progress", {COMMANDS, GO, NODE, JAVA}, MANUAL, "renewal only after progress"),
     ("lifeline", {COMMANDS, NODE, JAVA}, MANUAL, "a local client's death frees its locks at once"),

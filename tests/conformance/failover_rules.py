@@ -259,7 +259,7 @@ def a_write_brings_its_lock_back_to_the_agent(world):
     world.finish(world.call("write", "k", value="v"), "ok", within_ms=200)
 
 
-@core_rule("3.3", "holding")
+@core_rule("3.3")
 def an_acquire_waits_for_the_locks_that_it_holds(world):
     world.hold("k", MINUTE)
     world.run(SECOND)

@@ -223,7 +223,7 @@ def a_write_takes_its_lock_off_the_lease(world):
     expect(world.table.holders(keys[0])[0].anchor is None, "it was attached during the write")
 
 
-@sharing_rule("8.6", "holding")
+@sharing_rule("8.6")
 def an_acquire_takes_the_locks_that_it_holds_off_the_lease(world):
     keys = share(world)
     world.finish(world.acquire("next", MINUTE, holding=keys[0]), "ok", within_ms=10)

@@ -52,9 +52,11 @@ const events = {
     core.chooser.connected(links[link], { isLocal: local, addresses }),
   closed: ({ link, text, untrusted }) => core.chooser.closed(links[link], text, untrusted),
   reply: ({ link, id, status, body }) => core.chooser.reply(links[link], id, { status, body }),
-  acquire: ({ call, key, work, ttl_ms: ttlMs, wait_ms: waitMs, hold_ms: holdMs }) =>
+  acquire({ call, key, work, holding, ttl_ms: ttlMs, wait_ms: waitMs, hold_ms: holdMs }) {
+    const claim = { key, holding: holding ? [leases.get(holding).token] : undefined };
     begin({ call, key, work }, (done) =>
-      core.acquire({ claim: { key }, terms: { ttlMs, holdMs }, waitMs: waitMs ?? Infinity }, done)),
+      core.acquire({ claim, terms: { ttlMs, holdMs }, waitMs: waitMs ?? Infinity }, done));
+  },
   adopt: ({ call, key, work, ttl_ms: ttlMs, token, secret }) =>
     begin({ call, key, work }, (done) =>
       adopt(core, { key, token, identity: { secret } }, { key }, { ttlMs }, done)),
