@@ -148,22 +148,31 @@ def _check_processes(command, program, chosen):
             features = suite.features_of(site, command)
         except rules.Broken as error:
             return str(error)
-        complaints = []
 
         def check(rule):
-            if not complaints and rule.needs <= features:
-                try:
-                    complaint = suite.check(rule, lambda stack: World(site, command, stack))
-                except subprocess.TimeoutExpired as error:
-                    complaint = str(error)
-                except rules.Skipped:
-                    return
-                if complaint:
-                    complaints.append(f"{rule.name}: {complaint}")
+            try:
+                return suite.check(rule, lambda stack: World(site, command, stack))
+            except subprocess.TimeoutExpired as error:
+                return str(error)
+            except rules.Skipped:
+                return None
 
-        with concurrent.futures.ThreadPoolExecutor(_RULES_AT_ONCE) as pool:
-            list(pool.map(check, chosen))
-        return complaints[0] if complaints else None
+        left = [rule for rule in chosen if rule.needs <= features]
+        while left:
+            suspects = []
+
+            def screen(rule):
+                if not suspects:
+                    left.remove(rule)
+                    if check(rule):
+                        suspects.append(rule)
+
+            with concurrent.futures.ThreadPoolExecutor(_RULES_AT_ONCE) as pool:
+                list(pool.map(screen, list(left)))
+            # The load can cost a client a short lease, so a rule must fail when it runs alone too.
+            for rule in suspects:
+                if complaint := check(rule):
+                    return f"{rule.name}: {complaint}"
 
 
 def try_mutant(options, original, path, site):
