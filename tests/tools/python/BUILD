@@ -18,6 +18,7 @@
     ("guest_test", "guest_test.py", []),
     ("client_test", "client_test.py", []),
     ("clock_test", "clock_test.py", []),
+    ("failure_test", "failure_test.py", []),
     ("loan_test", "loan_test.py", []),
     ("scale_test", "scale_test.py", []),
     ("misuse_test", "misuse_test.py", []),

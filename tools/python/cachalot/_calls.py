@@ -112,7 +112,11 @@ class Calls:
             reply = Reply(reply.status, reply.body | {"effect": "unknown"})
         elif reply.is_unknown:
             reply = Reply(reply.status, reply.body | {"effect": "refused"})
-        call.on_done(reply)
+        try:
+            call.on_done(reply)
+        except Exception as error:
+            # It must not pass for a fault of the connection: a new one would not repeat this call.
+            raise RuntimeError(f"the answer to {call.route} could not be processed") from error
 
     def explain(self, call: Call) -> Reply:
         """Why it has no answer yet."""

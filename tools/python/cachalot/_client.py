@@ -250,6 +250,8 @@ class Client(Locker):
         if pid not in self._drivers:
             _driver.forget_inherited()
             self._drivers.setdefault(pid, self._new_driver())
+        if self._drivers[pid].end is _driver.FAILED:
+            raise Error(_driver.FAILED.text)
         return self._drivers[pid]
 
     def _attempt(self, request: Request, watch: Optional[_watch.Watch]) -> ClientAttempt:

@@ -25,9 +25,11 @@ from cachalot._errors import Error
 from cachalot._future import Future, is_plain_event
 from cachalot._holder import Holder
 from cachalot._leases import Lease
+from cachalot._library import logger
 from cachalot._old_agent import OldAgent
 from cachalot._outage import Outages
 from cachalot._transport import Agent, Dial
+from cachalot._watch import Watch
 from cachalot._wire import CANCELLED, CLOSED, OK, Reply
 
 # The timeout of poll() does not count the time for which the machine is suspended.
@@ -35,6 +37,12 @@ _SLEEP_MAX = 0.1
 # For how long close() waits for the releases.
 CLOSE_PATIENCE = 3.0
 _POLLIN, _POLLOUT = 1, 4
+
+FAILED = Reply.failure(
+    "closed",
+    "the client's thread has failed, and the logger 'cachalot' has the cause; connect again",
+    is_unknown=True,
+)
 
 
 def _wait(readers: list[int], writers: list[int], seconds: Optional[float]) -> list[int]:
@@ -70,6 +78,8 @@ class Driver:
         self.commands: collections.deque[Callable[[], object]] = collections.deque()
         # The locks whose blocks are open, and the threads that have entered them.
         self.blocks: dict[Lease, int] = {}
+        # Of the blocks that a loss interrupts.
+        self.watches: dict[Lease, Watch] = {}
         # Set when the thread has ended: the answer to whatever is posted later.
         self.end: Optional[Reply] = None
         self.loan: Optional[_loan.Loan] = None
@@ -200,15 +210,35 @@ class Driver:
         try:
             while not (holder.is_closed and holder.is_idle and not self.commands):
                 self._turn()
-        except Exception as error:
-            # The descriptors stay open, since the locks may be in use until they expire.
-            self._finish(Reply.failure("closed", f"the client failed: {error!r}", is_unknown=True))
-            raise
-        self.end = CLOSED
-        for dial in self._dials:
-            dial.cancel()
-        self.close_descriptors()
-        self._finish(CLOSED)
+            self.end = CLOSED
+            for dial in self._dials:
+                dial.cancel()
+            self.close_descriptors()
+            self._finish(CLOSED)
+        except BaseException as error:
+            # Nothing here needs memory outside the `try`.
+            self.end, self.loan = FAILED, None
+            must_pause = False
+            while True:
+                try:
+                    if must_pause:
+                        self._running.acquire(True, _SLEEP_MAX)
+                    return self._announce_failure(error)
+                except MemoryError:
+                    must_pause = True
+
+    def _announce_failure(self, error: BaseException) -> None:
+        """Can be repeated. It does not use the Holder, which may be halfway through a change."""
+        for lease, watch in self.watches.copy().items():
+            watch.on_loss()
+            self.watches.pop(lease, None)
+        self._finish(FAILED)
+        # This ends the waits. The locks may still be in use, so the lifeline stays open, and so
+        # do the connections to an agent of 0.9.1, which would free them at once.
+        for wire in self._wires.values():
+            if isinstance(wire, Stream):
+                wire.connections[0].shut_down()
+        logger.error("the client's thread has failed, so its locks are lost", exc_info=error)
 
     def _turn(self) -> None:
         holder = self.holder

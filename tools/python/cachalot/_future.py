@@ -42,7 +42,12 @@ class Future:
             return self.reply
         loop = sys.modules["gevent"].get_hub().loop
         woken = importlib.import_module("gevent.event").Event()
-        self._wake = lambda: loop.run_callback_threadsafe(woken.set)
+
+        def wake() -> None:
+            with contextlib.suppress(ValueError):  # The event loop is destroyed.
+                loop.run_callback_threadsafe(woken.set)
+
+        self._wake = wake
         if self.reply is None:
             woken.wait(seconds)
         return self.reply

@@ -13,7 +13,7 @@ from cachalot._acquisition import Acquisition, Begun, to_acquire
 from cachalot._call import Attempt, Grant, Request, check_cancel, poll_interval_ms
 from cachalot._calls import Copy
 from cachalot._chooser import Handler
-from cachalot._driver import Driver
+from cachalot._driver import FAILED, Driver
 from cachalot._errors import Error, LockLost
 from cachalot._future import Future
 from cachalot._holder import RELEASED
@@ -264,6 +264,8 @@ class ClientGrant(Grant):
                 self._loss = "closed"
             elif lease.loss is not None:
                 self._loss = lease.loss
+            elif self._driver.end is FAILED:
+                self._loss = FAILED.text
             elif left <= 0:
                 self._loss = EXPIRED
                 leases = self._holder.leases
@@ -284,9 +286,12 @@ class ClientGrant(Grant):
 
     def enter_block(self, watch: Optional[_watch.Watch]) -> None:
         self._driver.blocks[self._lease] = threading.get_ident()
+        if watch is not None:
+            self._driver.watches[self._lease] = watch
 
     def leave_block(self) -> None:
         self._driver.blocks.pop(self._lease, None)
+        self._driver.watches.pop(self._lease, None)
 
     def end_use(self) -> None:
         self._driver.post(self._owner.job.end)
@@ -403,6 +408,7 @@ class ClientGrant(Grant):
             self.end_use()
             raise LockLost(self._loss)
         self._loss = RELEASED
+        self._driver.watches.pop(self._lease, None)
 
     def _end(self, command: Callable[[Handler], None]) -> Future:
         self._end_validity()

@@ -173,7 +173,11 @@ class _Process:
             lives = [life for life in self._lives if life.handle is not None]
             self._has_thread = bool(lives)
         for life in lives:
-            life.pass_log_on()
+            try:
+                life.pass_log_on()
+            except Exception as error:
+                # It may come from a handler of the log, so it is not logged.
+                sys.__excepthook__(type(error), error, error.__traceback__)
         return bool(lives)
 
 

@@ -171,7 +171,10 @@ class RemoteAgent(Agent):
             self._look_up()
         elif not self._is_looking_up:
             self._is_looking_up = True
-            start_thread(self._refresh, ())
+            try:
+                start_thread(self._refresh, ())
+            except (RuntimeError, MemoryError):  # No thread can be started.
+                self._is_looking_up = False
         return self._addresses
 
     def _look_up(self) -> None:
@@ -181,6 +184,8 @@ class RemoteAgent(Agent):
             self._addresses = found
 
     def _refresh(self) -> None:
-        with contextlib.suppress(OSError):
-            self._look_up()
-        self._is_looking_up = False
+        try:
+            with contextlib.suppress(OSError):
+                self._look_up()
+        finally:
+            self._is_looking_up = False
