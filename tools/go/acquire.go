@@ -118,6 +118,8 @@ func (c *Coordinator) acquire(ctx context.Context, a *holder.Acquisition) (*Held
 		return nil, err
 	case hold < 0 || hold > ttlMax:
 		return nil, failure(ErrInvalid, "HoldAtLeast is %v; it must be from 0 to %v", hold, ttlMax)
+	case c.driver.hasFailed():
+		return nil, afterPanic(false)
 	case ctx.Err() != nil:
 		return nil, &Error{Reason: ctx.Err()}
 	}

@@ -112,6 +112,16 @@ func (c *Coordinator) use(list string) *Error {
 	return nil
 }
 
+// loseAll needs the driver's mutex.
+func (c *Coordinator) loseAll() {
+	for _, lock := range c.held {
+		if lock.reason == nil {
+			lock.reason = fmt.Errorf("%w: %s", ErrNotHeld, panicDetail)
+		}
+		lock.cancel(lock.reason)
+	}
+}
+
 func (c *Config) fillDefaults() {
 	for variable, field := range map[string]*string{
 		"CACHALOT_AGENT_USER":  &c.AgentUser,
@@ -227,6 +237,9 @@ func (c *Coordinator) Close() error {
 	})
 	if !d.awaitStop(holder.Min(closePatience, c.config.Timeout)) && !d.keepsLocks() {
 		d.awaitStop(c.config.Timeout - closePatience)
+	}
+	if d.hasFailed() {
+		return afterPanic(false).of("close", "")
 	}
 	for _, lock := range releasing {
 		if err := lock.Release(); err != nil {

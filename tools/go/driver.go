@@ -42,6 +42,9 @@ type driver struct {
 	wakeAt  time.Duration
 	onStop  func()        // may be nil
 	stopped chan struct{} // closed when the holder is closed and has cleaned up
+
+	onFailure func()        // tells the holders; nil until there is one
+	failed    chan struct{} // closed when a panic has left the holder halfway through a change
 }
 
 func newDriver(names []string, config *Config) *driver {
@@ -51,16 +54,55 @@ func newDriver(names []string, config *Config) *driver {
 	}
 	core := holder.Config{Agents: names, Timeout: config.Timeout, Secret: hex.EncodeToString(secret[:]), Slack: boottime.Granularity}
 	d := &driver{holder: holder.New(core), routes: map[*holder.Link]*route{}, wakeAt: holder.Never, stopped: make(chan struct{})}
+	d.failed = make(chan struct{})
 	d.now, d.outages = boottime.Now, outages{timeout: config.Timeout, logf: config.Logf}
 	d.timer = time.AfterFunc(holder.Never, func() { d.do(func() { d.wakeAt = holder.Never }) })
 	d.timer.Stop()
 	return d
 }
 
-// do runs an event, and then carries out what the holder wants.
+// do runs an event, and then carries out what the holder wants. After a failure it does nothing.
 func (d *driver) do(event func()) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
+	if d.hasFailed() {
+		return
+	}
+	// A panic goes on, but the program may recover from it, as net/http does.
+	isComplete := false
+	defer func() {
+		if !isComplete {
+			d.fail()
+		}
+	}()
+	d.turn(event)
+	isComplete = true
+}
+
+func (d *driver) hasFailed() bool {
+	select {
+	case <-d.failed:
+		return true
+	default:
+		return false
+	}
+}
+
+// fail ends all calls and locks without the holder. The locks may still be in use, so the
+// lifeline stays open, and so do the connections to an agent of 0.9.1, which would free them at once.
+func (d *driver) fail() {
+	close(d.failed)
+	if d.onFailure != nil {
+		d.onFailure()
+	}
+	for _, r := range d.routes {
+		if _, isOld := r.carrier.(*oldAgent); !isOld {
+			r.cancel()
+		}
+	}
+}
+
+func (d *driver) turn(event func()) {
 	now := d.now()
 	d.holder.Timers.Now = now
 	event()
@@ -133,6 +175,8 @@ func (d *driver) awaitStop(limit time.Duration) (isStopped bool) {
 	select {
 	case <-d.stopped:
 		return true
+	case <-d.failed:
+		return true
 	case <-timeout.C:
 		return false
 	}
@@ -194,6 +238,9 @@ func (d *driver) call(ctx context.Context, prepare func(onDone holder.Handler) *
 	if ctx.Err() != nil {
 		return nil, &Error{Reason: ctx.Err()}
 	}
+	if d.hasFailed() {
+		return nil, afterPanic(false)
+	}
 	replies := newReplies()
 	var call *holder.Call
 	d.do(func() {
@@ -213,6 +260,8 @@ func (d *driver) await(ctx context.Context, replies replies, abandon func()) (*w
 	var reply *wire.Reply
 	select {
 	case reply = <-replies:
+	case <-d.failed:
+		return nil, afterPanic(true)
 	case <-ctx.Done():
 		isAbandoned := false
 		d.do(func() {
@@ -220,6 +269,9 @@ func (d *driver) await(ctx context.Context, replies replies, abandon func()) (*w
 				abandon()
 			}
 		})
+		if d.hasFailed() {
+			return nil, afterPanic(true)
+		}
 		if reply = <-replies; isAbandoned {
 			err := toError(reply)
 			err.Reason = ctx.Err()

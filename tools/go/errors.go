@@ -129,6 +129,12 @@ func toError(reply *wire.Reply) *Error {
 	return err
 }
 
+const panicDetail = "the package has panicked in another call; create a new Coordinator"
+
+func afterPanic(isUnknown bool) *Error {
+	return &Error{Reason: ErrClosed, Detail: panicDetail, Unknown: isUnknown}
+}
+
 func failure(reason error, format string, arguments ...any) *Error {
 	return &Error{Reason: reason, Detail: fmt.Sprintf(format, arguments...)}
 }

@@ -49,6 +49,9 @@ func newHeldLock(c *Coordinator, lease *holder.Lease) *HeldLock {
 	copy(l.values, lease.Values)
 	l.ctx, l.cancel = withCause()
 	c.held[l.token] = l
+	if c.driver.onFailure == nil {
+		c.driver.onFailure = c.loseAll
+	}
 	return l
 }
 
@@ -244,7 +247,12 @@ func (l *HeldLock) release(heir string) (bool, *Error) {
 	if !isReleased {
 		return false, &Error{Reason: l.err()}
 	}
-	if <-l.released; !l.result.IsOK() {
+	select {
+	case <-l.released:
+	case <-l.coordinator.driver.failed:
+		return false, afterPanic(true)
+	}
+	if !l.result.IsOK() {
 		return false, toError(l.result)
 	}
 	return l.result.Token != 0, nil
@@ -262,10 +270,10 @@ func (l *HeldLock) beginRelease(heir string) bool {
 		return false
 	}
 	l.released = make(chan struct{})
-	delete(l.coordinator.held, l.token)
 	h.Release(l.lease, heir, func(reply *wire.Reply) {
 		l.result = reply
 		close(l.released)
 	})
+	delete(l.coordinator.held, l.token)
 	return true
 }
