@@ -96,6 +96,9 @@ timeout 120 node virtual_test.mjs
 echo "== withLock"
 CACHALOT_AGENT=$sockets/agent.sock timeout 120 node with_lock_test.mjs
 
+echo "== failures"
+CACHALOT_AGENT=$sockets/agent.sock timeout 120 node failure_test.mjs
+
 echo "== connect"
 CACHALOT_PROGRAM=$program timeout 120 node connect_test.mjs
 

@@ -4,7 +4,7 @@ import { Core } from "./core/core.js";
 import { type Held, Lease, type Terms } from "./core/lease.js";
 import { type Body, type Done, failure, type GiveUp, type Report } from "./core/protocol.js";
 import { adopt, detach } from "./core/tickets.js";
-import { CachalotError, escapeControls } from "./errors.js";
+import { CachalotError, type Effect, escapeControls } from "./errors.js";
 import type { ConnectOptions } from "./options.js";
 import { onAbort } from "./signals.js";
 import type { Agent } from "./transport/agent.js";
@@ -19,6 +19,8 @@ const warn = (message: string): void => process.emitWarning(message, "CachalotWa
 export class Session {
   private readonly core: Core;
   private readonly driver: Driver;
+  /** Each ends a promise of the application if the driver fails. */
+  private readonly awaited = new Set<() => void>();
   private closing?: Promise<void>;
 
   constructor(agents: Agent[], { timeoutMs = 10_000, onOutage = warn }: ConnectOptions) {
@@ -27,7 +29,7 @@ export class Session {
     const report = (why: string): void => void Promise.resolve(
       `no agent has served this client for ${timeoutMs} ms, and it keeps trying: ${why}`)
       .then(escapeControls).then(onOutage);
-    this.driver = new Driver(this.core, agents, new Outage(timeoutMs, report));
+    this.driver = new Driver(this.core, agents, new Outage(timeoutMs, report), () => this.fail());
   }
 
   acquire(wish: Wish, signal?: AbortSignal): Promise<Lease> {
@@ -57,8 +59,14 @@ export class Session {
 
   /** Waits for at most the timeout. The core goes on trying after that. */
   release(lease: Lease, heir?: string): Promise<void> {
-    return new Promise((resolve) =>
-      this.driver.run(() => this.core.release(lease, heir, () => resolve())));
+    return new Promise((resolve) => {
+      if (this.driver.failure) return resolve();
+      this.awaited.add(resolve);
+      this.driver.run(() => this.core.release(lease, heir, () => {
+        this.awaited.delete(resolve);
+        resolve();
+      }));
+    });
   }
 
   scope(lease: Lease): void {
@@ -70,7 +78,8 @@ export class Session {
     const { leases } = this.core;
     const isLate = this.driver.now() >= lease.stopAt && leases.has(lease);
     if (isLate) this.driver.run(() => leases.review(lease));
-    return lease.stopReason;
+    const isStranded = this.driver.failure && leases.has(lease);
+    return lease.stopReason ?? (isStranded ? this.failureError().message : undefined);
   }
 
   remainingMs(lease: Lease): number {
@@ -96,15 +105,39 @@ export class Session {
     const { driver } = this;
     return new Promise((resolve, reject) => {
       if (signal?.aborted) throw errorOf(CANCELLED);
+      if (driver.failure) throw this.failureError();
       const unsubscribe = signal && onAbort(signal, () => driver.run(() => giveUp?.(CANCELLED)));
-      driver.calls++;
-      const giveUp = driver.run(() => start((result) => {
+      const fail = (): void => {
+        unsubscribe?.();
+        reject(this.failureError("unknown"));
+      };
+      const done: Done<Lease | Report> = (result) => {
         driver.calls--;
         unsubscribe?.();
         if (result instanceof Lease || result.outcome === "ok") resolve(result as T);
         else reject(errorOf(result));
-      }));
+        this.awaited.delete(fail);
+      };
+      this.awaited.add(fail);
+      const giveUp = driver.run(() => {
+        driver.calls++;
+        return start(done);
+      });
     });
+  }
+
+  /** Ends all calls and tells each holder, without running the core. */
+  private fail(): void {
+    for (const end of this.awaited) end();
+    this.awaited.clear();
+    for (const lease of this.core.leases.byToken.values()) if (lease.isConfirmed) lease.onChange();
+    warn(this.failureError().message);
+  }
+
+  private failureError(effect?: Effect): CachalotError {
+    const { failure } = this.driver;
+    const text = `the client has failed (${String(failure?.cause)}); call connect() again`;
+    return new CachalotError("closed", text, effect, failure);
   }
 }
 

@@ -11,6 +11,8 @@ const SLEEP_MAX_MS = 250;
 export class Driver {
   /** The number of calls that the application awaits, except for releases. */
   calls = 0;
+  /** An exception may have left the core halfway through a change, so it is not run again. */
+  failure?: { cause: unknown };
   readonly now = suspendAwareClock();
   private readonly connections = new Map<Link, Connection>();
   private timer?: NodeJS.Timeout;
@@ -23,19 +25,32 @@ export class Driver {
 
   constructor(
     private readonly core: Core, private readonly agents: Agent[], private readonly outage: Outage,
+    private readonly onFailure: () => void,
   ) {}
 
   /** Gives the core an input. It acts once for all inputs of this turn of the event loop. */
-  run<T>(input: () => T): T {
+  run<T>(input: () => T): T | undefined {
+    if (this.failure) return undefined;
     this.core.timers.now = this.now();
     if (!this.isScheduled) setImmediate(() => this.step());
     this.isScheduled = true;
-    return input();
+    try {
+      return input();
+    } catch (cause) {
+      // The step does the rest, because the stack may be full here.
+      this.failure ??= { cause };
+      return undefined;
+    }
   }
 
   /** Closes the connections when no work is left. */
   async stop(): Promise<void> {
+    if (this.failure) return;
     await new Promise<void>((resolve) => this.run(() => { this.onIdle = resolve; }));
+    this.disconnect();
+  }
+
+  private disconnect(): void {
     this.isStopped = true;
     clearTimeout(this.timer);
     for (const connection of this.connections.values()) connection.close();
@@ -44,6 +59,18 @@ export class Driver {
   private step(): void {
     this.isScheduled = false;
     if (this.isStopped) return;
+    try {
+      if (!this.failure) this.flush();
+    } catch (cause) {
+      this.failure ??= { cause };
+    }
+    if (!this.failure) return;
+    this.onFailure();
+    this.onIdle?.();
+    this.disconnect();
+  }
+
+  private flush(): void {
     const { core } = this;
     const now = core.timers.now = this.now();
     const wakeAt = core.flush();
