@@ -20,6 +20,7 @@
     ("clock_test", "clock_test.py", []),
     ("failure_test", "failure_test.py", []),
     ("loan_test", "loan_test.py", []),
+    ("maximum_hold_test", "maximum_hold_test.py", []),
     ("scale_test", "scale_test.py", []),
     ("misuse_test", "misuse_test.py", []),
     ("package_test", "package_test.py", [

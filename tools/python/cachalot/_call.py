@@ -15,6 +15,7 @@ from cachalot._arguments import Duration, Text
 from cachalot._errors import Cancelled, Deadlock, Error
 from cachalot._future import is_plain_event
 from cachalot._library import logger
+from cachalot._timers import NEVER
 
 if TYPE_CHECKING:
     from cachalot._locker import Locker
@@ -74,6 +75,7 @@ class Request:
         delay: Duration = 0,
         cache: bool = False,
         hold_at_least: Duration = 0,
+        hold_at_most: Optional[Duration] = None,
     ) -> None:
         self.also = _arguments.to_modes(also)
         self.keys = [key, *self.also]
@@ -92,7 +94,20 @@ class Request:
         self.delay_ms = _arguments.to_ms(delay or None)
         self.cache = cache
         self.hold_ms = _arguments.to_ms(hold_at_least or None)
+        self.hold_at_most = NEVER if hold_at_most is None else _arguments.to_seconds(hold_at_most)
         self.ticket: Optional[Ticket] = None
+        if self.hold_at_most != NEVER:
+            self._check_maximum_hold()
+
+    def _check_maximum_hold(self) -> None:
+        if not self.renew:
+            raise ValueError("hold_at_most limits renewals, so it cannot be used with renew=False")
+        for name, least_ms in ("ttl", self.ttl_ms), ("hold_at_least", self.hold_ms):
+            if _arguments.to_ms(self.hold_at_most) < least_ms:
+                raise ValueError(
+                    f"hold_at_most is {self.hold_at_most:g} s; "
+                    f"it must not be below {name}, which is {least_ms / 1000:g} s"
+                )
 
 
 class Grant(abc.ABC):

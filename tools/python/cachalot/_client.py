@@ -129,9 +129,14 @@ def _to_file(file: Optional[Path], variable: str) -> str:
     return os.path.abspath(os.fsdecode(path)) if path else ""
 
 
-def _to_adoption(ticket: str, ttl: Duration, renew: bool, raise_on_loss: bool) -> Request:
+def _to_adoption(
+    ticket: str, ttl: Duration, renew: bool, raise_on_loss: bool, hold_at_most: Optional[Duration]
+) -> Request:
     parsed = Ticket(ticket)
-    request = Request(parsed.keys[0], ttl, wait=0, renew=renew, raise_on_loss=raise_on_loss)
+    request = Request(
+        parsed.keys[0], ttl, wait=0, renew=renew, raise_on_loss=raise_on_loss,
+        hold_at_most=hold_at_most,
+    )
     request.keys, request.ticket = list(parsed.keys), parsed
     return request
 
@@ -179,11 +184,13 @@ class Client(Locker):
             raise NotGrantedInTime(*error.args) from None
 
     def adopt(
-        self, ticket: str, ttl: Duration = 30, *, renew: bool = True, raise_on_loss: bool = False
+        self, ticket: str, ttl: Duration = 30, *, renew: bool = True, raise_on_loss: bool = False,
+        hold_at_most: Optional[Duration] = None,
     ) -> cachalot.Lock:
         """Takes over the lock for which Lock.detach() returned `ticket`, ahead of all waiters and
         under a new token. A ticket works once. Raises LockLost or AlreadyHeld otherwise."""
-        return Call(self, _to_adoption(ticket, ttl, renew, raise_on_loss)).wait()
+        request = _to_adoption(ticket, ttl, renew, raise_on_loss, hold_at_most)
+        return Call(self, request).wait()
 
     def verify(self, key: Text, token: Union[int, str]) -> None:
         """Asks the leader whether `token` holds `key`. Raises LockLost if not."""
@@ -300,9 +307,11 @@ class AsyncClient:
         return self._client.locked(key, ttl, **options)
 
     def adopt(
-        self, ticket: str, ttl: Duration = 30, *, renew: bool = True, raise_on_loss: bool = False
+        self, ticket: str, ttl: Duration = 30, *, renew: bool = True, raise_on_loss: bool = False,
+        hold_at_most: Optional[Duration] = None,
     ) -> Acquisition:
-        return Acquisition(Call(self._client, _to_adoption(ticket, ttl, renew, raise_on_loss)))
+        request = _to_adoption(ticket, ttl, renew, raise_on_loss, hold_at_most)
+        return Acquisition(Call(self._client, request))
 
     def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> AsyncElection:
         return AsyncElection(self._client, name, label, ttl)

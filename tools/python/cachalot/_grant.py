@@ -70,6 +70,8 @@ def _stands_in_the_way(lease: Lease, claim: Json) -> bool:
     """Whether it certainly keeps the claim waiting until its release."""
     if lease.loss or not lease.terms.renews or lease.terms.must_progress or "holding" in claim:
         return False
+    if lease.terms.hold_at_most != NEVER:
+        return False
     return any(
         read_bytes(held, "key") == read_bytes(wanted, "key")
         and "exclusive" in (modes := {each.get("mode", "exclusive") for each in (held, wanted)})
@@ -138,7 +140,8 @@ class ClientAttempt(Attempt):
     def __init__(self, driver: Driver, request: Request, watch: Optional[_watch.Watch]) -> None:
         self._request = request
         self._terms = Terms(
-            request.ttl_ms / 1000, request.renew, request.must_progress, request.hold_ms / 1000
+            request.ttl_ms / 1000, request.renew, request.must_progress, request.hold_ms / 1000,
+            request.hold_at_most,
         )
         if not 100 <= request.ttl_ms <= _TTL_MAX * 1000:
             raise Error(f"the ttl is {self._terms.ttl} s; it must be from 100ms to 24h")

@@ -29,6 +29,7 @@ class Terms(NamedTuple):
     renews: bool = True
     must_progress: bool = False
     hold_at_least: float = 0
+    hold_at_most: float = NEVER
 
 
 def is_usable(terms: Terms, waited: float, grant: Json) -> bool:
@@ -72,6 +73,8 @@ class Lease:
 
         # The end that its holder has asked for, and the end of its minimum hold.
         self.lease_end, self.held_until = sent_at + terms.ttl, 0.0
+        # The end of its maximum hold, beyond which no automatic renewal reaches.
+        self.renew_until = NEVER
         # The present agent has it.
         self.is_here = True
         # The open calls that need that.
@@ -93,7 +96,7 @@ class Lease:
     @property
     def is_cut_short(self) -> bool:
         """Whether its lease outlasts its validity."""
-        return self.lease_end - self.valid_until > TTL_MIN + self.terms.ttl / 100
+        return self.lease_end - self.valid_until > TTL_MIN + min(self.terms.ttl, VALIDITY_MAX) / 100
 
 
 class Leases:
@@ -113,6 +116,7 @@ class Leases:
 
     def add(self, lease: Lease, sent_at: float, grant: Json) -> None:
         self.by_token[lease.token] = lease
+        lease.renew_until = self._timers.now + lease.terms.hold_at_most
         if "must_release" in grant or is_usable(lease.terms, self._timers.now - sent_at, grant):
             self.on_result(lease, sent_at, "ok", grant)
         else:
@@ -266,18 +270,20 @@ class Leases:
         """What to ask for the lease: a renewal, a check, or nothing."""
         now, terms = self._timers.now, lease.terms
         is_due = now >= lease.renew_at or not lease.is_here
+        renews = terms.renews and lease.lease_end < lease.renew_until
         if not lease.is_confirmed:
+            lease.renew_until = now + terms.hold_at_most
             lease.held_until = now + terms.hold_at_least
             lease.lease_end = max(now + terms.ttl, lease.held_until)
-        elif is_due and terms.renews and (lease.has_progressed or not terms.must_progress):
+        elif is_due and renews and (lease.has_progressed or not terms.must_progress):
             lease.has_progressed = False
-            lease.lease_end = max(lease.lease_end, now + terms.ttl)
+            lease.lease_end = max(lease.lease_end, min(now + terms.ttl, lease.renew_until))
         elif lease.is_here:
             if not lease.who and not (is_due and lease.is_cut_short):
                 return lease.name
             if not lease.is_cut_short:
                 lease.is_asking = False
-                lease.ask_at = now + terms.ttl / 16 if terms.renews else NEVER
+                lease.ask_at = now + terms.ttl / 16 if renews else NEVER
                 self._review(lease)
                 return None
         # A move does not prolong the lock.

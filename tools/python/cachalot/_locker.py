@@ -95,6 +95,7 @@ class Locker:
         delay: Duration = 0,
         cache: bool = False,
         hold_at_least: Duration = 0,
+        hold_at_most: Optional[Duration] = None,
     ) -> cachalot.Lock:
         """Takes `key`, waiting for it in the order of arrival.
 
@@ -128,6 +129,8 @@ class Locker:
             wants it, and is taken again without the network. Only for a Member.
         hold_at_least: nobody else gets the lock for so long after its grant, even
             if it is released or this process ends. Only for a Client.
+        hold_at_most: the lock expires so long after its grant, even if its holder
+            hangs. Not below `ttl`. Only for a Client.
 
         Raises NotGrantedInTime, AlreadyHeld, Cancelled, Deadlock, Unavailable,
         OutcomeUnknown, or another Error.
@@ -136,7 +139,7 @@ class Locker:
             key, ttl, wait=wait, owner=owner, renew=renew, raise_on_loss=raise_on_loss,
             cancel=cancel, mode=mode, permits=permits, takes=takes, holding=holding,
             must_progress=must_progress, also=also, delay=delay, cache=cache,
-            hold_at_least=hold_at_least,
+            hold_at_least=hold_at_least, hold_at_most=hold_at_most,
         )
         return Call(self, request).wait()
 

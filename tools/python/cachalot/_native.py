@@ -11,9 +11,10 @@ from typing import Optional
 import cachalot
 from cachalot import _arguments, _library, _watch
 from cachalot._call import Attempt, Grant, Request
-from cachalot._errors import Unavailable
+from cachalot._errors import Error, Unavailable
 from cachalot._library import C, check
 from cachalot._process import Block, Life
+from cachalot._timers import NEVER
 
 
 class MemberGrant(Grant):
@@ -71,6 +72,8 @@ class MemberAttempt(Attempt):
     def __init__(
         self, member: cachalot.Member, request: Request, watch: Optional[_watch.Watch]
     ) -> None:
+        if request.hold_at_most != NEVER:
+            raise Error("hold_at_most needs cachalot.connect(); with a member, use must_progress")
         self._member = member
         self._key = request.keys[0]
         # The member's thread waits for the interpreter's lock to make this
