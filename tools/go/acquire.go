@@ -54,6 +54,22 @@ type Options struct {
 	// HoldAtLeast keeps the lock from others for so long after its grant, even if
 	// it is released or this process ends.
 	HoldAtLeast time.Duration
+	// HoldAtMost lets the lock expire so long after its grant, even if its holder
+	// hangs. It must not be below the ttl or HoldAtLeast. Zero is no limit.
+	HoldAtMost time.Duration
+}
+
+// HoldOptions are the settings of AdoptWith and CampaignWith. Every field is optional.
+type HoldOptions struct {
+	// HoldAtMost is as in Options.
+	HoldAtMost time.Duration
+}
+
+func (o *HoldOptions) holdAtMost() time.Duration {
+	if o == nil {
+		return 0
+	}
+	return o.HoldAtMost
 }
 
 // Key is an additional key of a request. Its other fields are as in Options.
@@ -74,7 +90,7 @@ func (c *Coordinator) Acquire(ctx context.Context, key string, ttl time.Duration
 	}
 	a := &holder.Acquisition{
 		Claim: options.claim(key, c.config.Owner),
-		Terms: holder.Terms{TTL: ttl, Renews: !options.NoRenew, HoldAtLeast: options.HoldAtLeast},
+		Terms: holder.Terms{TTL: ttl, Renews: !options.NoRenew, HoldAtLeast: options.HoldAtLeast, HoldAtMost: options.HoldAtMost},
 		Wait:  holder.Max(options.Wait, 0),
 	}
 	if options.Wait == 0 {
@@ -111,13 +127,17 @@ func checkTTL(ttl time.Duration) *Error {
 }
 
 func (c *Coordinator) acquire(ctx context.Context, a *holder.Acquisition) (*HeldLock, *Error) {
-	switch err, hold := checkTTL(a.Terms.TTL), a.Terms.HoldAtLeast; {
+	switch err, hold, limit := checkTTL(a.Terms.TTL), a.Terms.HoldAtLeast, a.Terms.HoldAtMost; {
 	case c.invalid != nil:
 		return nil, c.invalid
 	case err != nil:
 		return nil, err
 	case hold < 0 || hold > ttlMax:
 		return nil, failure(ErrInvalid, "HoldAtLeast is %v; it must be from 0 to %v", hold, ttlMax)
+	case limit != 0 && !a.Terms.Renews:
+		return nil, failure(ErrInvalid, "HoldAtMost limits renewals, so it cannot be used with NoRenew")
+	case limit != 0 && limit < holder.Max(a.Terms.TTL, hold):
+		return nil, failure(ErrInvalid, "HoldAtMost is %v; it must not be below the ttl (%v) or HoldAtLeast (%v)", limit, a.Terms.TTL, hold)
 	case c.driver.hasFailed():
 		return nil, afterPanic(false)
 	case ctx.Err() != nil:

@@ -26,7 +26,12 @@ func (c *Coordinator) Election(name string) *Election { return &Election{c, "ele
 // Campaign waits until this candidate leads. It resigns by releasing the result.
 // An empty label stands for Config.Owner.
 func (e *Election) Campaign(ctx context.Context, label string, ttl time.Duration) (*HeldLock, error) {
-	return e.coordinator.Acquire(ctx, e.key, ttl, &Options{Owner: label})
+	return e.CampaignWith(ctx, label, ttl, nil)
+}
+
+// CampaignWith is Campaign with options, which may be nil.
+func (e *Election) CampaignWith(ctx context.Context, label string, ttl time.Duration, options *HoldOptions) (*HeldLock, error) {
+	return e.coordinator.Acquire(ctx, e.key, ttl, &Options{Owner: label, HoldAtMost: options.holdAtMost()})
 }
 
 // stamp begins a leader's value, which the next leader inherits.

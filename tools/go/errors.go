@@ -35,7 +35,7 @@ var (
 // Why the context of a HeldLock ended. Each also matches ErrNotHeld.
 var (
 	ErrReleased = fmt.Errorf("%w: released", ErrNotHeld)
-	// ErrExpired means that the lease was not renewed in time.
+	// ErrExpired means that the lease was not renewed in time, or has reached HoldAtMost.
 	ErrExpired = fmt.Errorf("%w: the lease expired", ErrNotHeld)
 	// ErrRevoked means that an administrator revoked the lock, or made its
 	// agent leave the cluster.

@@ -50,13 +50,18 @@ func (l *HeldLock) Detach(ttl time.Duration) (string, error) {
 // matches ErrUnknown, the ticket becomes valid again in the background, and the
 // call can be repeated.
 func (c *Coordinator) Adopt(ctx context.Context, text string, ttl time.Duration) (*HeldLock, error) {
+	return c.AdoptWith(ctx, text, ttl, nil)
+}
+
+// AdoptWith is Adopt with options, which may be nil.
+func (c *Coordinator) AdoptWith(ctx context.Context, text string, ttl time.Duration, options *HoldOptions) (*HeldLock, error) {
 	var fields ticket
 	text = strings.TrimSpace(text)
 	decoded, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, ticketPrefix))
 	if err != nil || !strings.HasPrefix(text, ticketPrefix) || json.Unmarshal(decoded, &fields) != nil || fields.Token <= 0 {
 		return nil, failure(ErrInvalid, "this is not a ticket; pass the result of Detach").of("adopt", "")
 	}
-	terms := holder.Terms{TTL: ttl, Renews: true}
+	terms := holder.Terms{TTL: ttl, Renews: true, HoldAtMost: options.holdAtMost()}
 	former := &holder.Lease{Name: fields.Name, Who: fields.Who, Terms: terms, IsPortable: true}
 	fields.Holding, fields.Token = []string{Token(fields.Token).String()}, 0
 	lock, problem := c.acquire(ctx, &holder.Acquisition{Claim: fields.Claim, Terms: terms, Predecessor: former})

@@ -37,6 +37,15 @@ type Terms struct {
 	TTL         time.Duration
 	Renews      bool
 	HoldAtLeast time.Duration
+	HoldAtMost  time.Duration // zero: no limit
+}
+
+// holdEnd returns the end of a maximum hold that begins now.
+func (t Terms) holdEnd(now time.Duration) time.Duration {
+	if t.HoldAtMost == 0 {
+		return Never
+	}
+	return now + Min(t.HoldAtMost, Never)
 }
 
 // Lease is one grant.
@@ -60,6 +69,7 @@ type Lease struct {
 	margin       time.Duration
 	leaseEnd     time.Duration // that its holder has asked for
 	heldUntil    time.Duration // the end of its minimum hold
+	renewUntil   time.Duration // the end of its maximum hold, beyond which no automatic renewal reaches
 	isHere       bool          // the present agent has it
 	isAsking     bool
 	askAt        time.Duration
@@ -87,7 +97,9 @@ func (l *Lease) bindsTo(link *Link) bool {
 }
 
 // isCutShort reports whether its lease outlasts its validity.
-func (l *Lease) isCutShort() bool { return l.leaseEnd-l.validUntil > ttlMin+l.Terms.TTL/100 }
+func (l *Lease) isCutShort() bool {
+	return l.leaseEnd-l.validUntil > ttlMin+Min(l.Terms.TTL, validityMax)/100
+}
 
 // Leases keeps locks valid, and knows until when they are (contract.md, section 1).
 type Leases struct {
@@ -125,7 +137,7 @@ func (s *Leases) inOrder(isWanted func(*Lease) bool) []*Lease {
 func (s *Leases) add(lease *Lease, sentAt time.Duration, grant *wire.Item) {
 	s.byToken[lease.Name.Token] = lease
 	terms := lease.Terms
-	lease.leaseEnd = sentAt + terms.TTL
+	lease.leaseEnd, lease.renewUntil = sentAt+terms.TTL, terms.holdEnd(s.timers.Now)
 	// After a wait the promise, counted from the request, is used up.
 	isFresh := s.timers.Now-sentAt < time.Duration(grant.ValidMs)*time.Millisecond/4
 	// The first lease is short, and these two rely on all of theirs.
@@ -317,6 +329,7 @@ func (s *Leases) flush() {
 func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
 	now, terms, entry := s.timers.Now, lease.Terms, wire.Renewal{Name: lease.Name}
 	isDue := now >= lease.renewAt || !lease.isHere
+	renews := terms.Renews && lease.leaseEnd < lease.renewUntil
 	switch {
 	case s.unbound[lease]:
 		entry.TTL = wire.Duration(Max(lease.validUntil-now, ttlMin))
@@ -324,16 +337,16 @@ func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
 	case lease.Loss != 0:
 		return entry, false
 	case !lease.isConfirmed:
-		lease.heldUntil = now + terms.HoldAtLeast
+		lease.heldUntil, lease.renewUntil = now+terms.HoldAtLeast, terms.holdEnd(now)
 		lease.leaseEnd = Max(now+terms.TTL, lease.heldUntil)
-	case isDue && terms.Renews:
-		lease.leaseEnd = Max(lease.leaseEnd, now+terms.TTL)
+	case isDue && renews:
+		lease.leaseEnd = Max(lease.leaseEnd, Min(now+terms.TTL, lease.renewUntil))
 	case !lease.isHere:
 	case lease.Who.Secret == "" && !(isDue && lease.isCutShort()):
 		return entry, true
 	case !lease.isCutShort():
 		// A renewal may have succeeded since it became due.
-		if lease.isAsking, lease.askAt = false, Never; terms.Renews {
+		if lease.isAsking, lease.askAt = false, Never; renews {
 			lease.askAt = lease.renewAt
 			s.review(lease)
 		}

@@ -111,7 +111,7 @@ func (s *sharedLeases) noteDue(lease *Lease, link *Link) {
 
 func (s *sharedLeases) isEligible(lease *Lease) bool {
 	return lease.sharing == alone && lease.Loss == 0 && lease.isConfirmed && lease.isHere && lease.IsPortable &&
-		lease.Who == s.holder.who && lease.Terms.Renews && lease.Terms.HoldAtLeast == 0 && lease.users == 0
+		lease.Who == s.holder.who && lease.Terms == Terms{TTL: lease.Terms.TTL, Renews: true} && lease.users == 0
 }
 
 // offer is for a lease without an open renewal. It reports whether a request may list it.
