@@ -52,7 +52,7 @@ export class VirtualClient {
   }
 
   #serve(link, { id, route, body: request }) {
-    this.requests.push({ route, ...request });
+    this.requests.push({ route, at: this.core.timers.now, ...request });
     const body = {
       "hello": () => HELLO,
       "acquire": () => ({ ...promise(request), token: String(++this.#tokens), portable: true }),

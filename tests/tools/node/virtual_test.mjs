@@ -62,3 +62,32 @@ test("close binds remote locks to the connection, also through their anchor", ()
       [[route, true, []]]);
   }
 });
+
+test("the last lease ends with the maximum hold, also among enough locks to share one", () => {
+  for (const [ttlMs, holdAtMostMs] of [[8000, 8000], [8000, 21_000], [600_000, 700_000]]) {
+    const client = new VirtualClient();
+    for (let index = 0; index < 20; index++) client.acquire(`key${index}`, { ttlMs, holdAtMostMs });
+    while (client.leases.length === 0) client.run(1);
+    const end = client.core.timers.now + holdAtMostMs;
+    client.run(holdAtMostMs - 2000);
+    assert.equal(client.lost(), 0);
+    const renewals = client.count("renew-many");
+    client.run(2000);
+    assert.deepEqual(client.leases.map(({ stopReason }) => stopReason),
+      Array(20).fill("it has reached its maximum hold"));
+    assert.deepEqual([client.count("renew-many"), client.count("release")], [renewals, 20]);
+    const ends = client.requests.flatMap(({ at, locks = [] }) =>
+      locks.map(({ ttl }) => at + parseInt(ttl)));
+    assert.equal(Math.floor(Math.max(...ends)), end);
+  }
+});
+
+test("close does not prolong the maximum hold of a callback", () => {
+  const client = new VirtualClient({ isLocal: false });
+  client.acquire("key", { ttlMs: 8000, holdAtMostMs: 21_000 });
+  client.run(20_000);
+  client.core.leases.scope(client.leases[0]);
+  client.core.close();
+  client.run(1010);
+  assert.equal(client.count("release"), 1);
+});

@@ -372,3 +372,21 @@ test("require and import give the same classes", () => {
   assert.equal(require("cachalot").LockLostError, LockLostError);
   assert.equal(require("cachalot/testing").Cluster, Cluster);
 });
+
+check("each way of taking a lock has a maximum hold", async (a, b) => {
+  const options = { ttlMs: 1000, holdAtMostMs: 2000 };
+  const ticket = await (await a.acquire("most/adopted")).detach();
+  const hang = (key) => async (lock) => {
+    await b.withLock(key, {}, () => {});
+    await lock.release?.();
+  };
+  await Promise.all([
+    a.withLock("most/callback", options, hang("most/callback")),
+    a.campaign("most", options, hang("election/most")),
+    a.acquire("most/handle", options).then(hang("most/handle")),
+    a.adopt(ticket, options).then(hang("most/adopted")),
+  ].map((holder) => assert.rejects(holder, LockLostError)));
+  for (const name of ["ttlMs", "holdAtLeastMs"]) {
+    await assert.rejects(a.acquire("most", { ...options, [name]: 2001 }), RangeError);
+  }
+});

@@ -5,9 +5,9 @@ import {
 import { CachalotError } from "./errors.js";
 import { Hold, type Lock, type LockHandle } from "./lock.js";
 import {
-  ADOPT, CALL, type CallOptions, CAMPAIGN, type CampaignOptions, checkCallback, checkKey,
-  checkOptions, checkToken, CONNECT, type ConnectOptions, DEFAULT_TTL_MS, LOCK, type LockOptions,
-  text, type TicketOptions,
+  ADOPT, type AdoptOptions, CALL, type CallOptions, CAMPAIGN, type CampaignOptions, checkCallback,
+  checkKey, checkOptions, checkToken, CONNECT, type ConnectOptions, LOCK, type LockOptions, termsOf,
+  text,
 } from "./options.js";
 import {
   list, type LockEvent, type LockState, type LockSummary, snapshot, watch,
@@ -39,11 +39,10 @@ export class Client {
   }
 
   /** Takes over a detached lock, ahead of all waiters and under a new token. */
-  async adopt(ticket: string, options: TicketOptions & CallOptions = {}): Promise<LockHandle> {
+  async adopt(ticket: string, options: AdoptOptions = {}): Promise<LockHandle> {
     const { former, claim } = readTicket(ticket);
     checkOptions(options, ADOPT);
-    const terms = { ttlMs: options.ttlMs ?? DEFAULT_TTL_MS };
-    const lease = await this.#session.adopt(former, claim, terms, options.signal);
+    const lease = await this.#session.adopt(former, claim, termsOf(options), options.signal);
     return new Hold(this.#session, lease, claim).handle();
   }
 
@@ -116,10 +115,10 @@ export class Client {
   async #hold(key: string, options: LockOptions): Promise<Hold> {
     checkKey(key, "key");
     checkOptions(options, LOCK);
-    const { ttlMs = DEFAULT_TTL_MS, waitMs = Infinity, owner = this.#owner } = options;
+    const { waitMs = Infinity, owner = this.#owner } = options;
     const also = options.also?.map((each) => typeof each === "string" ? { key: each } : each);
     const claim = { key, owner, also, mode: options.mode, permits: options.permits };
-    const wish = { claim, waitMs, terms: { ttlMs, holdMs: options.holdAtLeastMs } };
+    const wish = { claim, waitMs, terms: termsOf(options) };
     return new Hold(this.#session, await this.#session.acquire(wish, options.signal), claim);
   }
 }

@@ -3,6 +3,6 @@ export type { Leader, Leadership } from "./elections.js";
 export { CachalotError, type Effect, type ErrorCode, LockLostError } from "./errors.js";
 export type { Lock, LockHandle } from "./lock.js";
 export type {
-  CallOptions, CampaignOptions, ConnectOptions, LockOptions, Mode, TicketOptions,
+  AdoptOptions, CallOptions, CampaignOptions, ConnectOptions, LockOptions, Mode, TicketOptions,
 } from "./options.js";
 export type { Change, Holder, LockEvent, LockState, LockSummary } from "./queries.js";

@@ -1,10 +1,12 @@
+import type { Terms } from "./core/lease.js";
+
 const MODES = [
   "exclusive", "protected-write", "shared", "concurrent-write", "concurrent-read", "null",
 ] as const;
 
 const DAY_MS = 24 * 3600_000;
 
-export const DEFAULT_TTL_MS = 30_000;
+const DEFAULT_TTL_MS = 30_000;
 
 export type Mode = (typeof MODES)[number];
 
@@ -46,6 +48,8 @@ export interface CampaignOptions extends CallOptions {
   waitMs?: number;
   /** A label that others see. Default: HOSTNAME:PID. */
   owner?: string;
+  /** The lock is lost so long after its grant, even if its holder hangs. Not below `ttlMs`. */
+  holdAtMostMs?: number;
 }
 
 export interface LockOptions extends CampaignOptions {
@@ -62,6 +66,8 @@ export interface TicketOptions {
   /** For `detach`: how long the ticket lasts; by default, the lock's ttl. For `adopt`: the ttl. */
   ttlMs?: number;
 }
+
+export type AdoptOptions = Pick<CampaignOptions, "ttlMs" | "holdAtMostMs" | "signal">;
 
 type Check = (value: unknown, name: string) => void;
 
@@ -86,6 +92,15 @@ export function checkOptions(options: unknown, checks: Record<string, Check>): v
     if (!Object.hasOwn(checks, name)) throw new TypeError(`unknown option ${JSON.stringify(name)}`);
     if (value !== undefined) checks[name](value, name);
   }
+}
+
+export function termsOf(options: LockOptions): Terms {
+  const { ttlMs = DEFAULT_TTL_MS, holdAtLeastMs: holdMs = 0, holdAtMostMs = Infinity } = options;
+  if (holdAtMostMs < Math.max(ttlMs, holdMs)) {
+    throw new RangeError(`holdAtMostMs is ${holdAtMostMs}; it must not be below ttlMs (${ttlMs}) `
+      + `or holdAtLeastMs (${holdMs})`);
+  }
+  return { ttlMs, holdMs, holdAtMostMs };
 }
 
 export const checkKey = text(1, 1024);
@@ -114,8 +129,8 @@ export const CONNECT = {
   onOutage: checkCallback,
 };
 export const CALL = { signal: must("an AbortSignal", (value) => value instanceof AbortSignal) };
-export const CAMPAIGN = { ...CALL, ttlMs, waitMs: range(0, Infinity), owner: text(0, 64) };
+export const ADOPT = { ...CALL, ttlMs, holdAtMostMs: range(0, Infinity) };
+export const CAMPAIGN = { ...ADOPT, waitMs: range(0, Infinity), owner: text(0, 64) };
 export const LOCK = { ...CAMPAIGN, mode, permits, also, holdAtLeastMs: range(0, DAY_MS) };
 export const DETACH = { ttlMs };
-export const ADOPT = { ...CALL, ttlMs };
 export const VALUE = { stays: must("a boolean", (value) => typeof value === "boolean") };

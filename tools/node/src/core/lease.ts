@@ -6,10 +6,12 @@ import type { Timer } from "./timers.js";
 // This machine's clock may run 0.1% slower than the agent's.
 const CLOCK_RATE_MIN = 0.999;
 const MARGIN_MAX_MS = 1000;
+export const TTL_MIN_MS = 100;
 
 export interface Terms {
   ttlMs: number;
   holdMs?: number;
+  holdAtMostMs?: number;
 }
 
 /** What it takes to renew or release a grant. */
@@ -55,6 +57,10 @@ export class Lease implements Held {
   isGone = false;
   /** The end of the minimum hold. */
   heldUntil = 0;
+  /** The end of the maximum hold, beyond which no renewal reaches. */
+  renewUntil = Infinity;
+  /** Its validity has reached that end, so only a move needs a renewal. */
+  isFinal = false;
   /** The agent in use has it. */
   isHere = true;
   /** When to renew it; Infinity while that is left to a flush or a shared lease. */
@@ -96,9 +102,20 @@ export class Lease implements Held {
     return this.stopReason === undefined || (this.isScoped && !this.isLost);
   }
 
+  /** The minimum and the maximum hold count from the grant, or from its confirmation. */
+  beginHold(now: number): void {
+    this.heldUntil = now + (this.terms.holdMs ?? 0);
+    this.renewUntil = now + (this.terms.holdAtMostMs ?? Infinity);
+    this.isFinal = false;
+  }
+
   extend(now: number, sentAt: number, validMs: number): void {
     if (!this.isRenewed || (this.isConfirmed && now >= this.stopAt)) return;
-    const validity = validityOf(sentAt, validMs, this.leaseMs(sentAt));
+    const leaseMs = this.leaseMs(sentAt);
+    const validity = validityOf(sentAt, validMs, leaseMs);
+    // An agent promises a little less than the lease.
+    const isWhole = leaseMs - validMs <= TTL_MIN_MS + validMs / 100;
+    this.isFinal ||= isWhole && leaseMs >= this.renewUntil - sentAt;
     if (validity.deadline > this.deadline) this.own = validity;
   }
 
@@ -114,6 +131,6 @@ export class Lease implements Held {
 
   /** The lease to ask for. */
   leaseMs(now: number): number {
-    return Math.max(this.terms.ttlMs, this.heldUntil - now);
+    return Math.min(Math.max(this.terms.ttlMs, this.heldUntil - now), this.renewUntil - now);
   }
 }

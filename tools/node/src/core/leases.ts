@@ -1,5 +1,5 @@
 import type { Core } from "./core.js";
-import type { Lease } from "./lease.js";
+import { type Lease, TTL_MIN_MS } from "./lease.js";
 import type { Link } from "./link.js";
 import { CLOSED, duration, type Report, stopReasonOf } from "./protocol.js";
 import type { Timer } from "./timers.js";
@@ -34,6 +34,7 @@ export class Leases {
   add(lease: Lease, sentAt: number): void {
     const { grant } = lease;
     this.byToken.set(lease.token, lease);
+    lease.beginHold(this.core.timers.now);
     const isFresh = this.core.timers.now - sentAt <= grant.valid_ms / 4;
     if (grant.must_release || (isFresh && !lease.terms.holdMs)) this.onResult(lease, grant, sentAt);
     else this.review(lease);
@@ -97,6 +98,10 @@ export class Leases {
   readonly review = (lease: Lease): void => {
     const { timers, timers: { now } } = this.core;
     if (!this.has(lease)) return;
+    const isFinal = lease.isFinal && lease.isConfirmed;
+    if (isFinal && lease.isRenewed && now >= lease.stopAt) {
+      this.stop(lease, "it has reached its maximum hold");
+    }
     if (lease.isConfirmed && now >= lease.deadline) {
       lease.isGone = true;
       if (lease.isRenewed) this.stop(lease, "it was not renewed before its deadline");
@@ -109,7 +114,7 @@ export class Leases {
     if (lease.askAt <= now) {
       lease.askAt = Infinity;
       // A handle of a closed client is renewed only to bind it here, and for its last writes.
-      if (lease.isRenewed || !lease.isHere) this.due.add(lease);
+      if ((lease.isRenewed && !isFinal) || !lease.isHere) this.due.add(lease);
     }
     timers.set(lease.timer, Math.min(lease.askAt, stopAt));
   };
@@ -146,12 +151,13 @@ export class Leases {
   private renew(link: Link, batch: Lease[], binding?: boolean): void {
     const { chooser, identity, timers: { now } } = this.core;
     const locks = batch.map((lease) => {
-      if (!lease.isConfirmed) lease.heldUntil = now + (lease.terms.holdMs ?? 0);
+      if (!lease.isConfirmed) lease.beginHold(now);
       // One request can hang at an agent that answers later ones.
       lease.askAt = now + Math.max((lease.deadline - now) / 3, UNANSWERED_MIN_MS);
       lease.askedAt = now;
       this.review(lease);
-      return { key: lease.key, token: lease.token, ttl: duration(lease.leaseMs(now)) };
+      const ttl = duration(Math.max(lease.leaseMs(now), TTL_MIN_MS));
+      return { key: lease.key, token: lease.token, ttl };
     });
     chooser.awaitRenewal(this);
     link.ask("renew-many", { locks, release_on_disconnect: binding, ...identity }, ({ body }) => {

@@ -21,7 +21,8 @@ export class SharedLeases {
   join(lease: Lease, link: Link): void {
     const scope = link.scopeOf(lease.key);
     const { grant, terms } = lease;
-    if (!lease.shared && scope !== undefined && grant.portable && !terms.holdMs) {
+    const isPlain = !terms.holdMs && lease.renewUntil === Infinity;
+    if (!lease.shared && scope !== undefined && grant.portable && isPlain) {
       const name = `${terms.ttlMs} ${scope}`;
       lease.shared = this.byTerms.get(name)
         ?? new SharedLease(this.core, terms, scope, () => this.byTerms.delete(name));
