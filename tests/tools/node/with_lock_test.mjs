@@ -390,3 +390,66 @@ check("each way of taking a lock has a maximum hold", async (a, b) => {
     await assert.rejects(a.acquire("most", { ...options, [name]: 2001 }), RangeError);
   }
 });
+
+check("holding converts a lock, and finds a deadlock", async (a, b) => {
+  const [ours, theirs] = [
+    await a.acquire("convert", { mode: "shared" }), await b.acquire("convert", { mode: "shared" }),
+  ];
+  const events = a.watch("convert");
+  await events.next();
+  const converted = a.withLock("convert", { holding: [ours] }, ({ token }) => token);
+  assert.equal((await events.next()).value.kind, "wanted");
+  await assert.rejects(b.acquire("convert", { holding: [theirs] }), { code: "deadlock" });
+  await theirs.release();
+  assert.ok(await converted > theirs.token);
+  await ours.release();
+  await assert.rejects(a.acquire("convert", { holding: [ours] }), { code: "not-held" });
+  for (const holding of [ours, [ours.token], Array(17).fill(ours)]) {
+    await assert.rejects(a.acquire("convert", { holding }), TypeError);
+  }
+});
+
+check("takes counts several permits, also in a wait that is cancelled", async (a, b) => {
+  const two = { permits: 3, takes: 2 };
+  await a.withLock("takes/first", { also: [{ key: "takes", ...two }] }, async () => {
+    const [events, cancel] = [a.watch("takes"), new AbortController()];
+    await events.next();
+    const waiting = b.withLock("takes", { ...two, signal: cancel.signal }, never);
+    assert.equal((await events.next()).value.kind, "wanted");
+    cancel.abort();
+    await assert.rejects(waiting, { code: "cancelled" });
+    assert.equal((await events.next()).value.kind, "gave-up");
+    await b.withLock("takes", { permits: 3, waitMs: 0 }, () => {});
+  });
+  await assert.rejects(a.acquire("takes", { permits: 3, takes: 4 }), { code: "invalid" });
+});
+
+check("a delay follows a loss, but not a release", async (a, b) => {
+  const other = { owner: "other", waitMs: 0 };
+  await a.withLock("delay", { delayMs: 60_000 }, () => {});
+  await b.withLock("delay", other, () => {});
+  const events = b.watch("delay");
+  await events.next();
+  await a.acquire("delay", { delayMs: 60_000, ttlMs: 2000, holdAtMostMs: 2000 }).catch(
+    (error) => assert.ok(error instanceof LockLostError));
+  for await (const { kind } of events) if (kind === "lost" || kind === "expired") break;
+  await assert.rejects(b.acquire("delay", other), { code: "held" });
+});
+
+check("the watch of a prefix yields its locks, and then their changes", async (a) => {
+  const cancel = new AbortController();
+  const events = a.watchPrefix("tree/", { signal: cancel.signal });
+  await a.withLock("tree/a", {}, async () => {
+    const locks = await a.list("tree/");
+    assert.deepEqual((await events.next()).value, { kind: "snapshot", locks });
+  });
+  for (const key of ["trees", "tree/b"]) await a.withLock(key, {}, () => {});
+  for (const expected of ["released tree/a", "granted tree/b", "released tree/b"]) {
+    const { kind, key } = JSON.parse(JSON.stringify((await events.next()).value));
+    assert.equal(`${kind} ${key}`, expected);
+  }
+  const next = events.next();
+  cancel.abort();
+  await assert.rejects(next, { code: "cancelled" });
+  assert.equal((await a.watchPrefix("").next()).value.kind, "snapshot");
+});

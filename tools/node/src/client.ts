@@ -1,4 +1,5 @@
 import { hostname } from "node:os";
+import { duration } from "./core/protocol.js";
 import {
   electionKey, type Leader, leaderOf, leaders, type Leadership, leadershipOf,
 } from "./elections.js";
@@ -10,7 +11,8 @@ import {
   text,
 } from "./options.js";
 import {
-  list, type LockEvent, type LockState, type LockSummary, snapshot, watch,
+  list, type LockEvent, type LockState, type LockSummary, type PrefixEvent, snapshot, watch,
+  watchPrefix,
 } from "./queries.js";
 import { Session } from "./session.js";
 import { readTicket } from "./ticket.js";
@@ -64,6 +66,13 @@ export class Client {
     return watch(this.#session, key, options.signal);
   }
 
+  /** Watches all keys that begin with the prefix. */
+  watchPrefix(prefix: string, options: CallOptions = {}): AsyncGenerator<PrefixEvent, void> {
+    text(0, 1024)(prefix, "prefix");
+    checkOptions(options, CALL);
+    return watchPrefix(this.#session, prefix, options.signal);
+  }
+
   /** Whether the token held the lock when the cluster's leader answered. */
   async verify(key: string, token: bigint | string): Promise<boolean> {
     checkKey(key, "key");
@@ -115,9 +124,11 @@ export class Client {
   async #hold(key: string, options: LockOptions): Promise<Hold> {
     checkKey(key, "key");
     checkOptions(options, LOCK);
-    const { waitMs = Infinity, owner = this.#owner } = options;
+    const { waitMs = Infinity, owner = this.#owner, mode, permits, takes, delayMs } = options;
     const also = options.also?.map((each) => typeof each === "string" ? { key: each } : each);
-    const claim = { key, owner, also, mode: options.mode, permits: options.permits };
+    const holding = options.holding?.map(({ token }) => String(token));
+    const delay = delayMs ? duration(delayMs) : undefined;
+    const claim = { key, owner, also, mode, permits, takes, holding, delay };
     const wish = { claim, waitMs, terms: termsOf(options) };
     return new Hold(this.#session, await this.#session.acquire(wish, options.signal), claim);
   }

@@ -5,4 +5,4 @@ export type { Lock, LockHandle } from "./lock.js";
 export type {
   AdoptOptions, CallOptions, CampaignOptions, ConnectOptions, LockOptions, Mode, TicketOptions,
 } from "./options.js";
-export type { Change, Holder, LockEvent, LockState, LockSummary } from "./queries.js";
+export type { Change, Holder, LockEvent, LockState, LockSummary, PrefixEvent } from "./queries.js";

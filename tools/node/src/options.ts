@@ -56,10 +56,19 @@ export interface LockOptions extends CampaignOptions {
   mode?: Mode;
   /** Makes the lock a semaphore of this size. */
   permits?: number;
+  /** How many of those permits to take. Default: 1. */
+  takes?: number;
+  /**
+   * Locks of this client that the caller keeps while it waits. They do not block this request,
+   * and a cycle of waits fails with `deadlock`.
+   */
+  holding?: readonly { readonly token: bigint }[];
+  /** If the lock is lost and not released, others must wait for so long after its end. */
+  delayMs?: number;
   /** No other client gets the lock for so long, even after its release or this process's exit. */
   holdAtLeastMs?: number;
   /** More locks, granted together with the first. A plain key is exclusive. */
-  also?: readonly (string | { key: string; mode?: Mode; permits?: number })[];
+  also?: readonly (string | { key: string; mode?: Mode; permits?: number; takes?: number })[];
 }
 
 export interface TicketOptions {
@@ -111,14 +120,17 @@ export const checkToken = must("a bigint or a string of digits",
 const path = text(0, 4096);
 const mode = must(`one of ${MODES.join(", ")}`, (value) => MODES.includes(value as Mode));
 const permits = range(1, 65535, true);
+const DEMAND = { mode, permits, takes: permits };
 const ttlMs = range(100, DAY_MS);
 const also: Check = (list, name) => {
   must("an array of at most 15 locks", () => Array.isArray(list) && list.length <= 15)(list, name);
   for (const each of list as ({ key?: unknown } | string)[]) {
     checkKey(typeof each === "string" ? each : each?.key, `a key in ${name}`);
-    if (typeof each !== "string") checkOptions(each, { key: checkKey, mode, permits });
+    if (typeof each !== "string") checkOptions(each, { key: checkKey, ...DEMAND });
   }
 };
+const holding = must("an array of at most 16 locks", (list) => Array.isArray(list)
+  && list.length <= 16 && [...list].every((each) => typeof each?.token === "bigint"));
 
 export const CONNECT = {
   agents: must("a string or an array of strings",
@@ -131,6 +143,8 @@ export const CONNECT = {
 export const CALL = { signal: must("an AbortSignal", (value) => value instanceof AbortSignal) };
 export const ADOPT = { ...CALL, ttlMs, holdAtMostMs: range(0, Infinity) };
 export const CAMPAIGN = { ...ADOPT, waitMs: range(0, Infinity), owner: text(0, 64) };
-export const LOCK = { ...CAMPAIGN, mode, permits, also, holdAtLeastMs: range(0, DAY_MS) };
+export const LOCK = {
+  ...CAMPAIGN, ...DEMAND, also, holding, delayMs: range(0, 60_000), holdAtLeastMs: range(0, DAY_MS),
+};
 export const DETACH = { ttlMs };
 export const VALUE = { stays: must("a boolean", (value) => typeof value === "boolean") };

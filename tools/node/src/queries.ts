@@ -24,6 +24,9 @@ export interface Change {
 /** A watch begins with a snapshot, and yields another whenever it has missed events. */
 export type LockEvent = Change | { kind: "snapshot"; state: LockState };
 
+/** The same for a prefix. A snapshot may already show the first changes that follow it. */
+export type PrefixEvent = (Change & { key: string }) | { kind: "snapshot"; locks: LockSummary[] };
+
 interface Row {
   key: string;
   key_base64?: string;
@@ -42,8 +45,14 @@ interface LockPage {
   cursor: string;
 }
 
+interface EventRow extends Omit<Change, "kind" | "token"> {
+  event: Change["kind"];
+  key: string;
+  token?: string;
+}
+
 interface EventPage {
-  events: (Omit<Change, "kind" | "token"> & { event: Change["kind"]; token?: string })[];
+  events: EventRow[];
   cursor: string;
   missed: boolean;
 }
@@ -84,14 +93,37 @@ export async function* watch(
   for (;;) {
     const start = await snapshot(session, key, signal);
     yield { kind: "snapshot", state: start.state };
-    for (let { cursor } = start; ;) {
-      const page = await session.read<EventPage>("events", { key, cursor, wait: "30s" }, signal);
-      if (page.missed) break;
-      for (const { event: kind, owner, token, value, reason } of page.events) {
-        const number = token ? BigInt(token) : undefined;
-        yield serializable({ kind, owner, token: number, value, reason });
-      }
-      cursor = page.cursor;
+    for await (const row of eventsAfter(session, { key }, start.cursor, signal)) {
+      yield serializable(changeOf(row));
     }
   }
+}
+
+export async function* watchPrefix(
+  session: Session, prefix: string, signal?: AbortSignal,
+): AsyncGenerator<PrefixEvent, void> {
+  for (;;) {
+    // A list has many pages, so the cursor comes first and no change falls between the two.
+    const { cursor } = await session.read<EventPage>("events", { prefix }, signal);
+    yield { kind: "snapshot", locks: await list(session, prefix, signal) };
+    for await (const row of eventsAfter(session, { prefix }, cursor, signal)) {
+      yield serializable({ key: row.key, ...changeOf(row) });
+    }
+  }
+}
+
+/** Ends when it has missed events. */
+async function* eventsAfter(
+  session: Session, keys: { key?: string; prefix?: string }, cursor: string, signal?: AbortSignal,
+): AsyncGenerator<EventRow, void> {
+  for (;;) {
+    const page = await session.read<EventPage>("events", { ...keys, cursor, wait: "30s" }, signal);
+    if (page.missed) return;
+    yield* page.events;
+    cursor = page.cursor;
+  }
+}
+
+function changeOf({ event: kind, owner, token, value, reason }: EventRow): Change {
+  return { kind, owner, token: token ? BigInt(token) : undefined, value, reason };
 }

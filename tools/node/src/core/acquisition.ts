@@ -15,6 +15,8 @@ export interface Claim extends Body {
   mode?: string;
   permits?: number;
   also?: Body[];
+  /** The tokens of locks that the caller keeps while it waits. */
+  holding?: string[];
 }
 
 export interface Wish {
@@ -22,7 +24,7 @@ export interface Wish {
   terms: Terms;
   /** Zero or absent: try once. */
   waitMs?: number;
-  /** For an acquire with `holding`: whether a copy may be sent, and the test of its failures. */
+  /** For an adoption: whether a copy may be sent, and the test of its failures. */
   isReady?(link: Link, resume: () => void): boolean;
   retries?(reply: Reply): boolean;
 }
@@ -32,9 +34,13 @@ export function requestGrant(
   core: Core, wish: Wish, waitEnd: number,
   done: (report: Report, sentAt: number, cancellation?: Call) => void,
 ): Call {
-  const { calls, timers } = core;
+  const { calls, leases, timers } = core;
   const { claim, terms, waitMs } = wish;
   const idempotency_key = core.random();
+  const held = claim.holding?.flatMap((token) => leases.byToken.get(token) ?? []) ?? [];
+  for (const lease of held) lease.openCalls++;
+  const isReady = (link: Link): boolean =>
+    leases.areHere(held, call) && wish.isReady?.(link, () => calls.resume(call)) !== false;
   const call: Call = calls.begin({
     route: "acquire",
     lane: waitMs ? "wait" : "prompt",
@@ -42,7 +48,7 @@ export function requestGrant(
     decisive: ["held", "timed-out", "deadlock"],
     answerBy: waitEnd + core.timeoutMs,
     retries: wish.retries,
-    body: (link) => wish.isReady?.(link, () => calls.resume(call)) === false ? undefined : {
+    body: (link) => !isReady(link) ? undefined : {
       ...claim, ...core.identity, idempotency_key,
       // A late copy can hold the lock for its first lease.
       ttl: duration(Math.min(terms.ttlMs, PROMISE_MAX_MS)),
@@ -50,13 +56,14 @@ export function requestGrant(
       release_on_disconnect: core.binds(terms, link),
     },
     done(report, { isInDoubt, refusal, sentAt }) {
+      for (const lease of held) lease.openCalls--;
       let cancellation: Call | undefined;
       // An agent undoes what it has refused, but may fail before it can.
       if (report.outcome !== "ok" && (isInDoubt || refusal || report.outcome === "timed-out")) {
-        const { key, mode, permits, also } = claim;
+        const { key, mode, permits, takes, also } = claim;
         cancellation = calls.begin({
           route: "cancel", lane: "clean-up", effect: "none", answerBy: timers.now + PROMISE_MAX_MS,
-          body: () => ({ key, mode, permits, also, idempotency_key, ...core.identity }),
+          body: () => ({ key, mode, permits, takes, also, idempotency_key, ...core.identity }),
           done() {},
         });
       }

@@ -70,23 +70,21 @@ export class Core {
     const number = lease.grant.orders_writes ? ++this.lastWrite : undefined;
     const lost = failure("not-held", `"${key}" is no longer held`);
     if (!this.mayWrite(lease)) return done(lost);
-    lease.openWrites++;
+    lease.openCalls++;
     const call: Call = this.begin({
       route: "value",
       effect: number ? "repeatable" : "once",
       body: () => {
         if (!this.mayWrite(lease)) return void this.calls.finish(call, lost);
-        lease.shared?.detach(lease);
-        if (lease.isHere) return { key, token, number, ...fields, ...this.identity };
-        lease.writes.add(call);
-        return undefined;
+        if (!this.leases.areHere([lease], call)) return undefined;
+        return { key, token, number, ...fields, ...this.identity };
       },
       retries: (reply) => {
         if (reply.status === 503) this.leases.fetch(lease);
         return isTransient(reply);
       },
       done(report) {
-        lease.openWrites--;
+        lease.openCalls--;
         done(report);
       },
     });

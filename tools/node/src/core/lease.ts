@@ -67,9 +67,10 @@ export class Lease implements Held {
   askAt = 0;
   /** When its latest renewal was sent. */
   askedAt = -Infinity;
-  openWrites = 0;
-  /** The writes that wait until it is here. */
-  readonly writes = new Set<Call>();
+  /** The writes, and the acquires with `holding`, that need the agent to have it. */
+  openCalls = 0;
+  /** Those that wait until it is here. */
+  readonly blockedCalls = new Set<Call>();
   shared?: SharedLease;
   readonly timer: Timer;
   /** Called when it is confirmed, and when it first gets a `stopReason`. */

@@ -1,3 +1,4 @@
+import type { Call } from "./calls.js";
 import type { Core } from "./core.js";
 import { type Lease, TTL_MIN_MS } from "./lease.js";
 import type { Link } from "./link.js";
@@ -46,7 +47,7 @@ export class Leases {
     lease.shared?.leave(lease);
     this.due.delete(lease);
     timers.clear(lease.timer);
-    this.resumeWrites(lease);
+    this.resumeCalls(lease);
     if (this.byToken.size > 0) return;
     chooser.shortestPromiseMs = Infinity;
     chooser.stalls.clear();
@@ -60,7 +61,7 @@ export class Leases {
     lease.stopReason = reason;
     lease.shared?.detach(lease);
     this.due.delete(lease);
-    this.resumeWrites(lease);
+    this.resumeCalls(lease);
     if (!wasTold) lease.onChange();
   }
 
@@ -92,6 +93,14 @@ export class Leases {
     lease.isHere = false;
     lease.askAt = at;
     this.core.timers.set(lease.timer, 0);
+  }
+
+  /** Whether the agent in use has those that are still held. If not, the call is resumed later. */
+  areHere(leases: Lease[], call: Call): boolean {
+    for (const lease of leases) lease.shared?.detach(lease);
+    const absent = leases.find((lease) => !lease.isHere && !lease.isLost && this.has(lease));
+    absent?.blockedCalls.add(call);
+    return !absent;
   }
 
   /** Does what is due for a lease, and sets its timer. */
@@ -179,7 +188,7 @@ export class Leases {
     lease.askAt = renewalTime(now, sentAt, Math.min(validMs, lease.terms.ttlMs));
     lease.extend(now, sentAt, validMs);
     if (sentAt === lease.askedAt) lease.shared?.offer(lease);
-    this.resumeWrites(lease);
+    this.resumeCalls(lease);
     if (!lease.isConfirmed && now < lease.stopAt) {
       chooser.shortestPromiseMs = Math.min(chooser.shortestPromiseMs, validMs);
       lease.isConfirmed = true;
@@ -193,9 +202,9 @@ export class Leases {
     this.fetch(lease);
   }
 
-  private resumeWrites(lease: Lease): void {
-    for (const call of lease.writes) this.core.calls.resume(call);
-    lease.writes.clear();
+  private resumeCalls(lease: Lease): void {
+    for (const call of lease.blockedCalls) this.core.calls.resume(call);
+    lease.blockedCalls.clear();
   }
 
   private listen(link: Link): void {

@@ -57,7 +57,7 @@ export class SharedLeases {
 export class SharedLease {
   private readonly locks = new Set<Lease>();
   private readonly attached = new Set<Lease>();
-  /** The locks that the agent has, and that have no open renewal or write. */
+  /** The locks that the agent has, and that have no open renewal or call. */
   private readonly ready = new Set<Lease>();
   /** The changes that no response has confirmed. */
   private readonly attaching = new Set<Lease>();
@@ -92,7 +92,7 @@ export class SharedLease {
 
   /** Takes a lock whose latest renewal has succeeded, for the next request. */
   offer(lease: Lease): void {
-    if (!lease.isConfirmed || !lease.isRenewed || lease.openWrites > 0) return;
+    if (!lease.isConfirmed || !lease.isRenewed || lease.openCalls > 0) return;
     if (this.detaching.has(lease.token)) return;
     this.ready.add(lease);
     // With the same period as the anchor, its renewal would be open at each request.
