@@ -6,7 +6,7 @@ import unittest
 import cachalot
 import cachalot.testing
 from cachalot._acquisition import Acquisition
-from cachalot._chooser import Peer
+from cachalot._chooser import Peer, ignore
 from cachalot._holder import Holder
 from cachalot._leases import Terms
 from cachalot._wire import Json, Reply
@@ -25,11 +25,13 @@ class VirtualClient:
         self.losses: list[float] = []
         self.lease_ends: list[float] = []
         for number in range(count):
-            handlers = lambda _: None, lambda: self.losses.append(holder.timers.now)
-            Acquisition(holder, {"key": str(number)}, terms, 1000, *handlers)
+            Acquisition(holder, {"key": str(number)}, terms, 1000, ignore, self.on_loss)
         holder.flush()
         self.link = holder.chooser.links[0]
         holder.chooser.on_connected(self.link, Peer())
+
+    def on_loss(self) -> None:
+        self.losses.append(self.holder.timers.now)
 
     def run_until(self, end: float) -> None:
         timers = self.holder.timers
