@@ -4,7 +4,6 @@ import cachalot.core.Acquisition;
 import cachalot.core.Lease;
 import cachalot.core.Reply;
 import cachalot.core.Terms;
-import cachalot.io.Crowd;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -32,8 +31,7 @@ final class Attempt {
       throw new InterruptedException();
     }
     Attempt attempt = new Attempt(client, key, options, wait);
-    try (Crowd crowd = new Crowd()) {
-      crowd.await(attempt.lock.failure);
+    try {
       attempt.lock.failure.get();
     } catch (InterruptedException e) {
       client.loop.post(core -> attempt.acquisition.cancel());
@@ -45,11 +43,7 @@ final class Attempt {
   }
 
   Optional<HeldLock> join() {
-    Reply failure;
-    try (Crowd crowd = new Crowd()) {
-      crowd.await(lock.failure);
-      failure = lock.failure.join();
-    }
+    Reply failure = lock.failure.join();
     if (failure == null) {
       return Optional.of(lock);
     } else if (failure.is("held") || failure.is("timed-out")) {
