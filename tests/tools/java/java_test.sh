@@ -62,7 +62,9 @@ test_api() {
     junit-jupiter-{api,engine} junit-platform-{commons,console,engine,launcher,reporting})
   extract_examples
   compile "$junit$jar" "$here/cases" "$here/recipes" "$work/examples"
-  "${java[@]}" -cp "$junit$jar:$work/classes" -Dcachalot.program="$program" \
+  # With fewer than three processors, CompletableFuture does not use the common pool.
+  "${java[@]}" -XX:ActiveProcessorCount=4 \
+    -cp "$junit$jar:$work/classes" -Dcachalot.program="$program" \
     -Djava.io.tmpdir="$sockets" org.junit.platform.console.ConsoleLauncher \
     --scan-class-path "$work/classes" --fail-if-no-tests --disable-banner --disable-ansi-colors \
     --config junit.jupiter.execution.timeout.default=60s

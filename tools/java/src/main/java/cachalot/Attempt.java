@@ -1,18 +1,28 @@
 package cachalot;
 
-import cachalot.core.Acquisition;
+import cachalot.core.Adoption;
+import cachalot.core.Core;
+import cachalot.core.Holder;
 import cachalot.core.Lease;
 import cachalot.core.Reply;
 import cachalot.core.Terms;
+import cachalot.core.Time;
+import cachalot.io.Result;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 
-/** An acquire for which a thread of the application waits. */
+/** One acquire or adoption. It is withdrawn unless the application gets its result. */
 final class Attempt {
+  private static final Reply GIVEN_UP = Reply.refusal("cancelled", "the adoption was given up");
+
+  private final Client client;
   private final HeldLock lock;
+  /** Starts the request, and returns what gives it up. */
+  private final BiFunction<Core, Holder, Runnable> request;
   /** Only the loop's thread uses it. */
-  private Acquisition acquisition;
+  private Runnable giveUp = () -> {};
 
   Attempt(Client client, String key, LockOptions options, long wait) {
     Terms terms = options.terms(key, client.owner);
@@ -20,35 +30,68 @@ final class Attempt {
       Arguments.require(held.client == client, "holding names a lock of another client");
     }
     List<Lease> holding = options.heldLocks().stream().map(held -> held.lease).toList();
+    this.client = client;
     lock = new HeldLock(client, terms);
-    client.loop.post(core -> acquisition = core.acquire(terms, wait, holding, lock.holder()));
+    request = (core, holder) -> core.acquire(terms, wait, holding, holder)::cancel;
   }
 
-  /** An interrupt withdraws the acquire, or releases a grant that has crossed it. */
-  static Optional<HeldLock> interruptibly(Client client, String key, LockOptions options, long wait)
-      throws InterruptedException {
+  Attempt(Client client, Ticket ticket, long lease) {
+    Terms terms = ticket.terms(lease);
+    this.client = client;
+    lock = new HeldLock(client, terms);
+    request = (core, holder) -> {
+      Adoption adoption = core.adopt(terms, ticket.fields(), holder);
+      return () -> {
+        adoption.abort(GIVEN_UP);
+        if (lock.lease != null) {
+          lock.lease.release(null, ignored -> {});
+        }
+      };
+    };
+  }
+
+  /** Waits until an interrupt. The result is empty if others have kept the lock. */
+  Optional<HeldLock> await() throws InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
-    Attempt attempt = new Attempt(client, key, options, wait);
     try {
-      attempt.lock.failure.get();
-    } catch (InterruptedException e) {
-      client.loop.post(core -> attempt.acquisition.cancel());
+      return lockIfFree(start().await(Time.NEVER));
+    } catch (InterruptedException | RuntimeException | Error e) {
+      withdraw();
       throw e;
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e);
     }
-    return attempt.join();
   }
 
-  Optional<HeldLock> join() {
-    Reply failure = lock.failure.join();
-    if (failure == null) {
-      return Optional.of(lock);
-    } else if (failure.is("held") || failure.is("timed-out")) {
-      return Optional.empty();
+  /** Waits through interrupts, and converts the reply with one of the next two methods. */
+  <T> T join(BiFunction<Attempt, Reply, T> convert) {
+    try {
+      return convert.apply(this, start().join());
+    } catch (RuntimeException | Error e) {
+      withdraw();
+      throw e;
     }
-    throw new CachalotException(lock.key(), failure);
+  }
+
+  HeldLock lock(Reply reply) {
+    Client.check(lock.key(), reply);
+    return lock;
+  }
+
+  Optional<HeldLock> lockIfFree(Reply reply) {
+    return reply.is("held") || reply.is("timed-out") ? Optional.empty() : Optional.of(lock(reply));
+  }
+
+  private Result<Reply> start() {
+    return client.loop.call(this::send);
+  }
+
+  private void send(Core core, Consumer<Reply> done) {
+    giveUp = request.apply(core, lock.holder(done));
+  }
+
+  /** Ends the request, or releases a grant that has crossed the withdrawal. */
+  private void withdraw() {
+    client.loop.post(core -> giveUp.run());
   }
 }

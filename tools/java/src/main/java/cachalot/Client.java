@@ -2,7 +2,6 @@ package cachalot;
 
 import cachalot.core.Core;
 import cachalot.core.Reply;
-import cachalot.core.Terms;
 import cachalot.core.Time;
 import cachalot.io.Connection;
 import cachalot.io.Loop;
@@ -15,8 +14,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -62,7 +59,7 @@ public final class Client implements AutoCloseable {
 
   /** Waits for a lock, through any outage. Locks are not reentrant; see {@link #lock}. */
   public HeldLock acquire(String key, LockOptions options) throws InterruptedException {
-    return Attempt.interruptibly(this, key, options, Time.NEVER).orElseThrow();
+    return new Attempt(this, key, options, Time.NEVER).await().orElseThrow();
   }
 
   /** Takes an exclusive lock with a lease of 30 s if it is free. */
@@ -72,13 +69,13 @@ public final class Client implements AutoCloseable {
 
   /** Takes a lock if it is free. */
   public Optional<HeldLock> tryAcquire(String key, LockOptions options) {
-    return new Attempt(this, key, options, 0).join();
+    return new Attempt(this, key, options, 0).join(Attempt::lockIfFree);
   }
 
   /** Waits for a lock for a limited time. In an outage, it fails up to one timeout later. */
   public Optional<HeldLock> tryAcquire(String key, LockOptions options, Duration wait)
       throws InterruptedException {
-    return Attempt.interruptibly(this, key, options, Arguments.wait(wait));
+    return new Attempt(this, key, options, Arguments.wait(wait)).await();
   }
 
   /** Returns a reentrant view of a lock with a lease of 30 s. */
@@ -100,15 +97,7 @@ public final class Client implements AutoCloseable {
 
   /** Takes over the lock of a ticket, under a higher token. A ticket works once. */
   public HeldLock adopt(String ticket, Duration lease) {
-    Ticket parsed = Ticket.parse(ticket);
-    Terms terms = parsed.terms(Arguments.lease(lease));
-    HeldLock lock = new HeldLock(this, terms);
-    loop.post(core -> core.adopt(terms, parsed.fields(), lock.holder()));
-    Reply failure = lock.failure.join();
-    if (failure != null) {
-      throw new CachalotException(lock.key(), failure);
-    }
-    return lock;
+    return new Attempt(this, Ticket.parse(ticket), Arguments.lease(lease)).join(Attempt::lock);
   }
 
   /** Reads a lock. A free one has no holders. */
@@ -179,15 +168,15 @@ public final class Client implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (beginClosing().thenApply(any -> false)
-        .completeOnTimeout(true, timeout, TimeUnit.NANOSECONDS).join()) {
+    beginClosing();
+    if (!loop.awaitClosed(timeout)) {
       Threads.LOG.log(Level.WARNING, "the client is closed, but not all its locks are released");
     }
   }
 
-  CompletableFuture<Void> beginClosing() {
+  void beginClosing() {
     queues.close();
-    return loop.close();
+    loop.close();
   }
 
   Fields read(String subject, String route, Fields query) {
@@ -195,9 +184,7 @@ public final class Client implements AutoCloseable {
   }
 
   Reply call(BiConsumer<Core, Consumer<Reply>> task) {
-    CompletableFuture<Reply> result = new CompletableFuture<>();
-    loop.post(core -> task.accept(core, result::complete));
-    return result.join();
+    return loop.call(task).join();
   }
 
   static Reply check(String subject, Reply reply) {

@@ -5,9 +5,7 @@ import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Clock;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 
@@ -35,7 +33,7 @@ public final class FencedLock implements Lock {
   public void lock() {
     enter(turn -> {
       checkOpen(turn.begun.join());
-      return Optional.of(new Attempt(client, key, options, Time.NEVER).join().orElseThrow());
+      return Optional.of(new Attempt(client, key, options, Time.NEVER).join(Attempt::lock));
     });
   }
 
@@ -47,7 +45,7 @@ public final class FencedLock implements Lock {
   @Override
   public boolean tryLock() {
     return enter(turn -> {
-      if (!turn.begun.isDone()) {
+      if (turn.begun.join(0) == null) {
         return Optional.empty();
       }
       checkOpen(turn.begun.join());
@@ -62,14 +60,11 @@ public final class FencedLock implements Lock {
     }
     long end = Clock.SYSTEM.now() + Math.max(0, Math.min(unit.toNanos(time), Time.NEVER));
     return enter(turn -> {
-      try {
-        checkOpen(turn.begun.get(end - Clock.SYSTEM.now(), TimeUnit.NANOSECONDS));
-      } catch (TimeoutException e) {
+      if (turn.begun.await(end - Clock.SYSTEM.now()) == null) {
         return Optional.empty();
-      } catch (ExecutionException e) {
-        throw new IllegalStateException(e);
       }
-      return Attempt.interruptibly(client, key, options, Math.max(0, end - Clock.SYSTEM.now()));
+      checkOpen(turn.begun.join());
+      return new Attempt(client, key, options, Math.max(0, end - Clock.SYSTEM.now())).await();
     });
   }
 

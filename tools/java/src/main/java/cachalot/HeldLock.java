@@ -11,6 +11,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /**
  * One grant of a lock, which the client renews until it is released. Any thread may use it. Its
@@ -20,8 +21,7 @@ public final class HeldLock implements AutoCloseable {
   private static final Reply RELEASED = Reply.refusal("not-held", "the lock was released");
 
   final Client client;
-  final CompletableFuture<Reply> failure = new CompletableFuture<>();
-  /** Set before {@link #failure} completes with null. */
+  /** Set before the application gets the lock. */
   volatile Lease lease;
 
   private final Terms terms;
@@ -37,17 +37,17 @@ public final class HeldLock implements AutoCloseable {
     this.terms = terms;
   }
 
-  Holder holder() {
+  Holder holder(Consumer<Reply> done) {
     return new Holder() {
       @Override
       public void granted(Lease granted) {
         lease = granted;
-        failure.complete(null);
+        done.accept(Reply.OK);
       }
 
       @Override
       public void failed(Reply cause) {
-        failure.complete(cause);
+        done.accept(cause);
       }
 
       @Override

@@ -1,10 +1,10 @@
 package cachalot;
 
+import cachalot.io.Result;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 
 /** The threads of one client that want each key. Only the first asks the cluster. */
 final class LocalQueues {
@@ -12,7 +12,7 @@ final class LocalQueues {
   static final class Turn {
     final Thread thread = Thread.currentThread();
     /** True when the thread is the first; false if the client is closed before. */
-    final CompletableFuture<Boolean> begun = new CompletableFuture<>();
+    final Result<Boolean> begun = new Result<>();
     HeldLock held;
     long holds;
   }

@@ -3,15 +3,12 @@ package cachalot;
 import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Clock;
+import cachalot.io.Result;
 import cachalot.json.Fields;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /** The events of some locks. It outlasts outages. One thread reads it, and any may close it. */
 public final class Watch implements AutoCloseable {
@@ -22,7 +19,7 @@ public final class Watch implements AutoCloseable {
   private final Fields query;
   private final Queue<Event> events = new ArrayDeque<>();
   private String cursor;
-  private CompletableFuture<Reply> poll;
+  private Result<Reply> poll;
   /** Only the loop's thread uses it. */
   private Runnable withdraw = () -> {};
   private volatile boolean isClosed;
@@ -46,28 +43,24 @@ public final class Watch implements AutoCloseable {
       if (poll == null) {
         poll = startPoll();
       }
-      try {
-        take(poll.get(end - Clock.SYSTEM.now(), TimeUnit.NANOSECONDS));
-      } catch (TimeoutException e) {
+      Reply reply = poll.await(end - Clock.SYSTEM.now());
+      if (reply == null) {
         return Optional.empty();
-      } catch (ExecutionException e) {
-        throw new IllegalStateException(e);
       }
+      take(reply);
     }
     return Optional.of(events.remove());
   }
 
-  private CompletableFuture<Reply> startPoll() {
-    CompletableFuture<Reply> result = new CompletableFuture<>();
+  private Result<Reply> startPoll() {
     Fields request = Fields.of("cursor", cursor).with(query);
-    client.loop.post(core -> {
+    return client.loop.call((core, done) -> {
       if (isClosed) {
-        result.complete(CLOSED);
+        done.accept(CLOSED);
       } else {
-        withdraw = core.watch(request, result::complete);
+        withdraw = core.watch(request, done);
       }
     });
-    return result;
   }
 
   private void take(Reply reply) {

@@ -3,6 +3,7 @@ package cachalot.io;
 import cachalot.core.Core;
 import cachalot.core.Host;
 import cachalot.core.Link;
+import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.json.Fields;
 import java.io.IOException;
@@ -16,11 +17,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -40,7 +41,7 @@ public final class Loop implements Host {
   private final Map<Link, Connection> connections = new HashMap<>();
   private final Queue<Consumer<Core>> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isAsleep = new AtomicBoolean();
-  private final CompletableFuture<Void> settled = new CompletableFuture<>();
+  private final Result<Boolean> settled = new Result<>();
   private final ReentrantLock afterEnd = new ReentrantLock();
   private final SecureRandom secureRandom = new SecureRandom();
   private boolean isClosed;
@@ -69,13 +70,23 @@ public final class Loop implements Host {
     }
   }
 
-  /** Closes the core. The result completes when all locks are released. */
-  public CompletableFuture<Void> close() {
+  /** Posts a task that answers once. */
+  public Result<Reply> call(BiConsumer<Core, Consumer<Reply>> task) {
+    Result<Reply> result = new Result<>();
+    post(any -> task.accept(core, result::complete));
+    return result;
+  }
+
+  public void close() {
     post(any -> {
       isClosed = true;
       core.close();
     });
-    return settled;
+  }
+
+  /** After {@link #close}: returns whether all locks are released in time. */
+  public boolean awaitClosed(long nanos) {
+    return settled.join(nanos) != null;
   }
 
   private void run() {
@@ -99,7 +110,7 @@ public final class Loop implements Host {
     }
     hasEnded = true;
     runLateTasks();
-    settled.complete(null);
+    settled.complete(true);
   }
 
   private void sleep(long wake) throws IOException {
@@ -128,7 +139,7 @@ public final class Loop implements Host {
     long wake = core.settle();
     connections.values().forEach(Connection::flush);
     if (isClosed && core.isSettled()) {
-      settled.complete(null);
+      settled.complete(true);
     }
     return wake;
   }
