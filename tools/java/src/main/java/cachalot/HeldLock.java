@@ -25,16 +25,16 @@ public final class HeldLock implements AutoCloseable {
   volatile Lease lease;
 
   private final Terms terms;
-  private final CompletableFuture<Reply> stop = new CompletableFuture<>();
+  private final StopSignal stop;
   private final AtomicBoolean isReleased = new AtomicBoolean();
   /** Why the lock is lost. Closing the client stops the holder, but loses nothing. */
   private volatile Reply loss;
-  private volatile CompletableFuture<LockLostException> lost;
   private volatile String value;
 
   HeldLock(Client client, Terms terms) {
     this.client = client;
     this.terms = terms;
+    stop = new StopSignal(key(), client.loop.helpers);
   }
 
   Holder holder(Consumer<Reply> done) {
@@ -56,7 +56,7 @@ public final class HeldLock implements AutoCloseable {
           loss = cause;
           Threads.log(Level.WARNING, key() + ": " + cause.text(), null);
         }
-        stop.complete(cause);
+        stop.raise(cause);
       }
     };
   }
@@ -79,7 +79,7 @@ public final class HeldLock implements AutoCloseable {
   /** Returns for how long the lock is certainly held, or zero once the holder must stop. */
   public Duration remaining() {
     long nanos = isReleased.get() ? 0 : nanosLeft();
-    return stop.isDone() ? Duration.ZERO : Duration.ofNanos(nanos);
+    return loss != null || stop.cause() != null ? Duration.ZERO : Duration.ofNanos(nanos);
   }
 
   private long nanosLeft() {
@@ -90,7 +90,7 @@ public final class HeldLock implements AutoCloseable {
     // The loop is late, as after a pause of the whole process.
     if (loss == null && !isReleased.get()) {
       loss = Reply.EXPIRED;
-      stop.complete(Reply.EXPIRED);
+      stop.raise(Reply.EXPIRED);
       client.loop.post(core -> lease.stop(Reply.EXPIRED));
     }
     return 0;
@@ -99,7 +99,8 @@ public final class HeldLock implements AutoCloseable {
   /** Throws {@link LockLostException} unless {@link #isHeld}. */
   public void checkHeld() {
     if (!isHeld()) {
-      throw new LockLostException(key(), loss != null ? loss : stop.getNow(RELEASED));
+      Reply cause = loss != null ? loss : stop.cause();
+      throw new LockLostException(key(), cause != null ? cause : RELEASED);
     }
   }
 
@@ -109,10 +110,7 @@ public final class HeldLock implements AutoCloseable {
    * not run on the thread that renews locks, so they may block.
    */
   public CompletableFuture<LockLostException> lost() {
-    if (lost == null) {
-      lost = stop.thenApplyAsync(cause -> new LockLostException(key(), cause), Threads.HELPERS);
-    }
-    return lost;
+    return stop.newFuture();
   }
 
   /** Returns the value at the grant, or the latest that this holder has set. */

@@ -33,9 +33,11 @@ public final class Loop implements Host {
   private static final long LONGEST_SLEEP = 250 * Time.MILLISECOND;
   private static final int TASKS_PER_TURN = 1024;
 
+  public final Helpers helpers = new Helpers();
   final Selector selector;
 
   private final List<Connection.Dialer> agents;
+  private final Thread thread = Threads.create("cachalot", this::run);
   private final Core core;
   private final RetryLog retries;
   private final Map<Link, Connection> connections = new HashMap<>();
@@ -56,7 +58,7 @@ public final class Loop implements Host {
     }
     retries = new RetryLog(timeout);
     core = new Core(this, agents.size(), timeout);
-    Threads.create("cachalot", this::run).start();
+    thread.start();
   }
 
   /** Runs a task with the core, in the order of the calls. Any thread may call this. */
@@ -86,7 +88,11 @@ public final class Loop implements Host {
 
   /** After {@link #close}: returns whether all locks are released in time. */
   public boolean awaitClosed(long nanos) {
-    return settled.join(nanos) != null;
+    boolean isSettled = settled.join(nanos) != null;
+    if (hasEnded) {
+      Threads.awaitEnd(thread);
+    }
+    return isSettled;
   }
 
   private void run() {
@@ -110,6 +116,7 @@ public final class Loop implements Host {
     }
     hasEnded = true;
     runLateTasks();
+    helpers.close().forEach(Threads::awaitEnd);
     settled.complete(true);
   }
 
@@ -138,7 +145,7 @@ public final class Loop implements Host {
     }
     long wake = core.settle();
     connections.values().forEach(Connection::flush);
-    if (isClosed && core.isSettled()) {
+    if (isClosed && core.isBusy() && core.isSettled()) {
       settled.complete(true);
     }
     return wake;

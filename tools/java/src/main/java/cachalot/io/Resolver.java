@@ -45,11 +45,12 @@ final class Resolver {
 
   private synchronized FutureTask<Void> refresh() {
     if (pending == null || pending.isDone()) {
-      pending = new FutureTask<>(() -> {
+      FutureTask<Void> task = new FutureTask<>(() -> {
         known = lookUp.call();
         return null;
       });
-      Threads.HELPERS.execute(pending);
+      Threads.create("cachalot-resolve", task).start();
+      pending = task;
     }
     return pending;
   }

@@ -2,19 +2,16 @@ package cachalot.io;
 
 import java.lang.System.Logger.Level;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /** The library's threads, which are all platform threads and daemons. */
 public final class Threads {
-  /** For work that may block for long, such as the application's callbacks. */
-  public static final Executor HELPERS =
-      Executors.newCachedThreadPool(task -> create("cachalot-helper", task));
   public static final System.Logger LOG = System.getLogger("cachalot");
 
-  private static final Executor LOGGER = new ThreadPoolExecutor(0, 1, 10, TimeUnit.SECONDS,
+  /** Its thread ends with the last message, because it belongs to no client. */
+  private static final Executor LOGGER = new ThreadPoolExecutor(0, 1, 0, TimeUnit.SECONDS,
       new LinkedBlockingQueue<>(1000), task -> create("cachalot-log", task),
       new ThreadPoolExecutor.DiscardOldestPolicy());
 
@@ -24,6 +21,15 @@ public final class Threads {
     Thread thread = new Thread(null, task, name, 0, false);
     thread.setDaemon(true);
     return thread;
+  }
+
+  /** Waits for a thread that is about to end, unless the caller is interrupted. */
+  static void awaitEnd(Thread thread) {
+    try {
+      thread.join(1000);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** Logs from another thread, so that a slow handler delays no renewal. */
