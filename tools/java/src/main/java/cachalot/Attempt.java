@@ -92,6 +92,10 @@ final class Attempt {
 
   /** Ends the request, or releases a grant that has crossed the withdrawal. */
   private void withdraw() {
-    client.loop.post(core -> giveUp.run());
+    try {
+      client.loop.post(core -> giveUp.run());
+    } catch (Error e) {
+      client.loop.fail(e);
+    }
   }
 }

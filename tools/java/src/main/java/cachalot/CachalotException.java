@@ -33,6 +33,9 @@ public class CachalotException extends RuntimeException {
 
   CachalotException(String subject, Reply failure) {
     super(Threads.printable(subject + ": " + failure.text()));
+    if (failure.cause() != null) {
+      initCause(failure.cause());
+    }
     reason = switch (failure.outcome()) {
       case "not-held", "revoked", "deadlock", "invalid", "configuration", "closed" ->
           Reason.valueOf(failure.outcome().toUpperCase(Locale.ROOT).replace('-', '_'));

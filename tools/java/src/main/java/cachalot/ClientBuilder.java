@@ -102,7 +102,8 @@ public final class ClientBuilder {
       return new RemoteEndpoint(address, new CertificateFiles(path("CACHALOT_CLIENT_CERT"),
           path("CACHALOT_CLIENT_KEY"), path("CACHALOT_CLIENT_CA"), path("CACHALOT_CLIENT_CRL")));
     } catch (UntrustedException e) {
-      throw new CachalotException(agent, Reply.refusal("configuration", e.getMessage()));
+      throw new CachalotException(
+          agent, Reply.refusal("configuration", e.getMessage()).causedBy(e));
     }
   }
 

@@ -5,6 +5,7 @@ import cachalot.core.Lease;
 import cachalot.core.Reply;
 import cachalot.core.Terms;
 import cachalot.io.Clock;
+import cachalot.io.Result;
 import cachalot.io.Threads;
 import cachalot.json.Fields;
 import java.lang.System.Logger.Level;
@@ -54,9 +55,11 @@ public final class HeldLock implements AutoCloseable {
       public void stop(Reply cause) {
         if (cause != Reply.CLOSED) {
           loss = cause;
-          Threads.log(Level.WARNING, key() + ": " + cause.text(), null);
         }
         stop.raise(cause);
+        if (cause != Reply.CLOSED) {
+          Threads.log(Level.WARNING, String.join(": ", key(), cause.text()), null);
+        }
       }
     };
   }
@@ -145,8 +148,14 @@ public final class HeldLock implements AutoCloseable {
     if (isReleased.getAndSet(true)) {
       throw new LockLostException(key(), RELEASED);
     }
-    Reply reply = client.call((core, done) -> lease.detach(ttl, done));
-    return Ticket.format(terms, lease.token(), check(reply).body());
+    Result<Reply> result;
+    try {
+      result = client.loop.call((core, done) -> lease.detach(ttl, done));
+    } catch (Error e) {
+      client.loop.fail(e);
+      throw e;
+    }
+    return Ticket.format(terms, lease.token(), check(result.join()).body());
   }
 
   /**
@@ -160,14 +169,22 @@ public final class HeldLock implements AutoCloseable {
   }
 
   private void release(String heir) {
-    nanosLeft();
-    if (!isReleased.getAndSet(true)) {
-      Reply reply = client.call((core, done) -> lease.release(heir, done));
-      if (loss != null) {
-        throw new LockLostException(key(), loss);
+    Result<Reply> result;
+    try {
+      nanosLeft();
+      if (isReleased.getAndSet(true)) {
+        return;
       }
-      check(reply);
+      result = client.loop.call((core, done) -> lease.release(heir, done));
+    } catch (Error e) {
+      client.loop.fail(e);
+      throw e;
     }
+    Reply reply = result.join();
+    if (loss != null) {
+      throw new LockLostException(key(), loss);
+    }
+    check(reply);
   }
 
   /** Like {@link #release}, but passes the lock to the first waiter with this owner or member. */

@@ -78,4 +78,11 @@ final class AcquireCall extends Call {
     super.ended(result.is("held") && lane == Lane.WAITS
         ? Reply.refusal("timed-out", "timed out waiting for the lock") : result);
   }
+
+  @Override
+  void cleanUpIn(Core next) {
+    if (core.membership.hasReachedAgent()) {
+      new CleanUp(next, "cancel", identity(), ignored -> {}).start(next.now + Time.MINUTE);
+    }
+  }
 }

@@ -8,13 +8,13 @@ import java.util.function.Consumer;
 abstract class Call {
   final Core core;
   final Lane lane;
+  final String route;
   /** Whether an earlier copy may have taken effect. */
   boolean isDoubtful;
   /** The link on which a copy is unanswered, or null. */
   Link openOn;
   long id;
 
-  private final String route;
   private final Consumer<Reply> done;
   private final Timers.Timer deadline;
   private final Timers.Timer pause;
@@ -58,6 +58,9 @@ abstract class Call {
 
   /** The response to a copy that was open when the call ended. */
   void late(Reply reply) {}
+
+  /** The core is discarded. Starts in the next one whatever must still reach an agent. */
+  void cleanUpIn(Core next) {}
 
   final void start(long until) {
     core.calls.add(this);

@@ -42,4 +42,9 @@ final class CleanUp extends Call {
   void ended(Reply result) {
     super.ended(isDoubtful && result.status() == 409 ? Reply.OK : result);
   }
+
+  @Override
+  void cleanUpIn(Core next) {
+    new CleanUp(next, route, request, ignored -> {}).start(next.now + Time.MINUTE);
+  }
 }

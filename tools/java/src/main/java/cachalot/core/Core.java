@@ -67,7 +67,9 @@ public final class Core {
   }
 
   public void received(Link link, long id, int status, Fields body) {
-    link.receive(id, status, body);
+    if (link.core == this) {
+      link.receive(id, status, body);
+    }
   }
 
   public void notice(Fields notice) {
@@ -127,6 +129,31 @@ public final class Core {
     if (links.current != null && !links.current.isLocal) {
       // These renewals bind the locks to the connection, in case the process exits first.
       List.copyOf(leases.values()).forEach(Lease::moved);
+    }
+  }
+
+  /** Tells all holders to stop, because a step has thrown and may have left any state behind. */
+  public void discard(Reply cause) {
+    for (Lease lease : List.copyOf(leases.values())) {
+      lease.discard(cause);
+    }
+  }
+
+  /**
+   * Makes this new core clean up after a discarded one: it cancels the acquires, and releases each
+   * lock after its holder or at its deadline. If this throws, another core can try again.
+   */
+  public void succeed(Core discarded) {
+    isClosed = discarded.isClosed;
+    membership.inherit(discarded.membership);
+    for (Call call : discarded.calls) {
+      call.cleanUpIn(this);
+    }
+    for (Lease lease : discarded.leases.values()) {
+      // An anchor keeps nobody waiting, and must outlast its locks (8.7).
+      if (!(lease instanceof Anchor)) {
+        lease.cleanUpIn(this);
+      }
     }
   }
 

@@ -40,14 +40,21 @@ public class Lease {
   private long holdEnd;
   /** Its open writes, and the open acquires that name it in {@code holding}. */
   private int uses;
+  /** The same grant in the core that has replaced this one, or null. */
+  private Lease successor;
   private volatile Promise own = Promise.NONE;
   private volatile Lease attachedTo;
 
   Lease(Core core, Terms terms, Fields credentials, Reply reply) {
+    this(core, terms, credentials, reply.body());
+    core.membership.granted(this, reply.link());
+  }
+
+  private Lease(Core core, Terms terms, Fields credentials, Fields grant) {
     this.core = core;
     this.terms = terms;
     this.credentials = credentials;
-    grant = reply.body();
+    this.grant = grant;
     isPortable = grant.flag("portable");
     ordersWrites = grant.flag("orders_writes");
     firstLeaseEnd = core.now + terms.firstTtl();
@@ -56,7 +63,6 @@ public class Lease {
     expiry = core.timers.create(this::expire);
     promiseLength = core.promiseLengths.create(null);
     core.leases.put(token(), this);
-    core.membership.granted(this, reply.link());
   }
 
   public final String token() {
@@ -294,7 +300,9 @@ public class Lease {
 
   /** The application has stopped using the lock. The heir may be null. */
   public final void release(String heir, Consumer<Reply> done) {
-    if (!isInUse()) {
+    if (successor != null) {
+      successor.release(heir, done);
+    } else if (!isInUse()) {
       done.accept(whyNotHeld);
     } else if (isHeld() && heir == null && core.now < holdEnd) {
       leave(State.POSTPONED);
@@ -307,6 +315,9 @@ public class Lease {
 
   /** Releases a lock that the application does not have. Returns null if it is gone already. */
   final Call abandon() {
+    if (successor != null) {
+      return successor.abandon();
+    }
     return state == State.GONE ? null : sendRelease(new Fields(), ignored -> {});
   }
 
@@ -314,6 +325,23 @@ public class Lease {
     Call release = new Release(this, how, core.sharedLeases.retainAnchor(this, done)).start();
     retire();
     return release;
+  }
+
+  /** Like {@link #stop}, but relies on nothing else in the core. */
+  final void discard(Reply cause) {
+    if (isInUse() && !(this instanceof Anchor)) {
+      whyNotHeld = isHeld() ? cause : whyNotHeld;
+      onStop.accept(whyNotHeld);
+      state = State.GONE;
+    }
+  }
+
+  final void cleanUpIn(Core next) {
+    successor = new Lease(next, terms, credentials, grant);
+    successor.state = state == State.POSTPONED ? state : State.STOPPING;
+    successor.own = promise();
+    successor.holdEnd = holdEnd;
+    successor.expiry.set(state == State.POSTPONED ? holdEnd : promise().deadline());
   }
 
   /** Forgets the lock without releasing it. */

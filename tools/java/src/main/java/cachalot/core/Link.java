@@ -14,12 +14,12 @@ public final class Link {
 
   /** The agent's place in the client's list. */
   public final int agent;
+  final Core core;
   final long dialedAt;
   boolean isLocal;
   /** The latest answer to a hello, or null. */
   Fields hello;
 
-  private final Core core;
   private final Map<Long, Request> open = new LinkedHashMap<>();
   private final int[] openByLane = new int[Lane.values().length];
   private long lastId;

@@ -26,6 +26,17 @@ final class Membership {
     this.core = core;
   }
 
+  void inherit(Membership former) {
+    trusted.addAll(former.trusted);
+    first = former.first;
+    cluster = former.cluster;
+    member = former.member;
+    pinnedUntil = former.pinnedUntil;
+    for (Lease lease : former.pinned) {
+      pinnedUntil = Math.max(pinnedUntil, lease.promise().deadline());
+    }
+  }
+
   /** Why the agent that has answered a hello must not be used, or null. */
   String refusal(Link link) {
     if (first == null) {

@@ -2,14 +2,18 @@ package cachalot.core;
 
 import cachalot.json.Fields;
 
-/** A response, or a failure in the same form with the status 0. */
-public record Reply(int status, Fields body, Link link, long sentAt) {
+/** A response, or a failure in the same form with the status 0 and perhaps a cause. */
+public record Reply(int status, Fields body, Link link, long sentAt, Throwable cause) {
   public static final Reply OK = new Reply(200, Fields.of("outcome", "ok"), null, 0);
   static final Reply BROKEN = failure("unavailable", "the connection has ended", true);
   public static final Reply CLOSED = refusal("closed", "the client is closed");
   public static final Reply EXPIRED = refusal("not-held", "the lock was not renewed in time");
 
-  static Reply failure(String outcome, String text, boolean isUnknown) {
+  public Reply(int status, Fields body, Link link, long sentAt) {
+    this(status, body, link, sentAt, null);
+  }
+
+  public static Reply failure(String outcome, String text, boolean isUnknown) {
     Fields body = Fields.of("outcome", outcome).with("text", text);
     return new Reply(0, body.with("effect", isUnknown ? "unknown" : "refused"), null, 0);
   }
@@ -22,6 +26,10 @@ public record Reply(int status, Fields body, Link link, long sentAt) {
     Fields why = report.object("must_release");
     return refusal("revoked",
         "the lock must be released: " + why.text("reason") + " (" + why.text("text") + ")");
+  }
+
+  public Reply causedBy(Throwable failure) {
+    return new Reply(status, body, link, sentAt, failure);
   }
 
   public String outcome() {

@@ -27,18 +27,23 @@ import java.util.function.Consumer;
 /**
  * The thread that runs one client's core and does its I/O. An interrupt would close a channel for
  * all its users, so the application's threads only post tasks.
+ *
+ * <p>A step that throws, as on a full heap, may leave the core in any state. The thread then tells
+ * every holder to stop, fails every open call, and goes on with a new core.
  */
 public final class Loop implements Host {
   /** The selector's timeout does not count a suspend. */
   private static final long LONGEST_SLEEP = 250 * Time.MILLISECOND;
+  private static final long RECOVERY_PAUSE = 50 * Time.MILLISECOND;
   private static final int TASKS_PER_TURN = 1024;
 
   public final Helpers helpers = new Helpers();
   final Selector selector;
+  final OpenCalls calls = new OpenCalls();
 
   private final List<Connection.Dialer> agents;
   private final Thread thread = Threads.create("cachalot", this::run);
-  private final Core core;
+  private final long timeout;
   private final RetryLog retries;
   private final Map<Link, Connection> connections = new HashMap<>();
   private final Queue<Consumer<Core>> tasks = new ConcurrentLinkedQueue<>();
@@ -46,11 +51,15 @@ public final class Loop implements Host {
   private final Result<Boolean> settled = new Result<>();
   private final ReentrantLock afterEnd = new ReentrantLock();
   private final SecureRandom secureRandom = new SecureRandom();
+  private Core core;
   private boolean isClosed;
+  /** What the thread has yet to recover from, or null. */
+  private volatile Throwable failure;
   private volatile boolean hasEnded;
 
   public Loop(List<Connection.Dialer> agents, long timeout) {
     this.agents = agents;
+    this.timeout = timeout;
     try {
       selector = Selector.open();
     } catch (IOException e) {
@@ -75,8 +84,27 @@ public final class Loop implements Host {
   /** Posts a task that answers once. */
   public Result<Reply> call(BiConsumer<Core, Consumer<Reply>> task) {
     Result<Reply> result = new Result<>();
-    post(any -> task.accept(core, result::complete));
+    call(task, result::complete);
     return result;
+  }
+
+  /** The same with a listener, which must not block. It is answered again if it throws. */
+  public void call(BiConsumer<Core, Consumer<Reply>> task, Consumer<Reply> done) {
+    OpenCalls.Call call = calls.add(done);
+    post(any -> {
+      if (!call.isAnswered()) {
+        task.accept(core, call);
+      }
+    });
+  }
+
+  /**
+   * Reports that a release or a withdrawal could not be posted, so that the core would renew a lock
+   * for nobody. This needs no memory.
+   */
+  public void fail(Throwable cause) {
+    failure = cause;
+    selector.wakeup();
   }
 
   public void close() {
@@ -96,25 +124,82 @@ public final class Loop implements Host {
   }
 
   private void run() {
-    long wake = Time.NEVER;
-    while (!isClosed || core.isBusy()) {
+    while (true) {
       try {
-        sleep(wake);
-        wake = turn();
-      } catch (IOException | RuntimeException | Error e) {
-        // Without this thread, holders would not be told to stop.
-        Threads.log(Level.ERROR, "unexpected failure", e);
-        LockSupport.parkNanos(10 * Time.MILLISECOND);
-        wake = 0;
+        if (failure != null) {
+          recover();
+        }
+        if (hasEnded || serve()) {
+          end();
+          return;
+        }
+      } catch (Throwable e) {
+        // Any call here could fail too, if only by loading a class.
+        failure = failure == null ? e : failure;
       }
     }
-    connections.values().forEach(Connection::close);
+  }
+
+  /** Returns true when the client has ended, and false after {@link #fail}. */
+  private boolean serve() throws IOException {
+    for (long wake = 0; !isClosed || core.isBusy(); wake = turn()) {
+      sleep(wake);
+      if (failure != null) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Each step can be repeated, because the heap may still be full. */
+  private void recover() {
+    Throwable cause = failure;
+    try {
+      // The + operator would initialize classes of the JDK, which a full heap breaks for good.
+      String text = "the client has given up its locks and calls after ".concat(cause.toString());
+      List<OpenCalls.Call> open = calls.snapshot();
+      try {
+        core.discard(Reply.refusal("not-held", text).causedBy(cause));
+      } finally {
+        for (OpenCalls.Call call : open) {
+          call.accept(Reply.failure("unavailable", text, true).causedBy(cause));
+        }
+      }
+      if (!hasEnded) {
+        replaceCore();
+      }
+      failure = null;
+      Threads.log(Level.ERROR, text, cause);
+    } finally {
+      Thread.interrupted();
+      LockSupport.parkNanos(RECOVERY_PAUSE);
+    }
+  }
+
+  private void replaceCore() {
+    closeConnections();
+    selector.selectedKeys().clear();
+    Core next = new Core(this, agents.size(), timeout);
+    next.advance(Clock.SYSTEM.now());
+    next.succeed(core);
+    core = next;
+  }
+
+  private void closeConnections() {
+    for (Connection connection : connections.values()) {
+      connection.close();
+    }
+    connections.clear();
+  }
+
+  private void end() {
+    hasEnded = true;
+    closeConnections();
     try {
       selector.close();
     } catch (IOException e) {
       Threads.log(Level.DEBUG, "cannot close the selector", e);
     }
-    hasEnded = true;
     runLateTasks();
     helpers.close().forEach(Threads::awaitEnd);
     settled.complete(true);

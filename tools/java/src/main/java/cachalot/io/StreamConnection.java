@@ -32,7 +32,12 @@ final class StreamConnection implements Connection {
   }
 
   Connection start() {
-    opener.start();
+    try {
+      opener.start();
+    } catch (OutOfMemoryError e) {
+      // The process has too many threads. Its present connection may still work.
+      fail(e);
+    }
     return this;
   }
 
@@ -43,7 +48,7 @@ final class StreamConnection implements Connection {
       Transport upgraded = endpoint.upgrade(channel);
       channel.configureBlocking(false);
       loop.post(core -> opened(core, upgraded));
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       close(channel);
       fail(e);
     }
@@ -57,6 +62,7 @@ final class StreamConnection implements Connection {
     }
     try {
       key = transport.channel.register(loop.selector, SelectionKey.OP_READ, this);
+      loop.calls.connectionFailure = null;
       core.connected(link, endpoint instanceof LocalEndpoint, endpoint.members());
     } catch (IOException e) {
       fail(e);
@@ -104,7 +110,7 @@ final class StreamConnection implements Connection {
       failure = e;
     }
     if (failure != null) {
-      core.closed(link, describe(failure), false);
+      report(core, failure, false);
     }
   }
 
@@ -116,22 +122,29 @@ final class StreamConnection implements Connection {
     }
   }
 
-  private void fail(Exception cause) {
+  private void fail(Throwable cause) {
     boolean isUntrusted = cause instanceof UntrustedException
         || cause.getCause() instanceof CertificateException || isRefusal(cause);
-    loop.post(core -> core.closed(link, describe(cause), isUntrusted));
+    loop.post(core -> report(core, cause, isUntrusted));
+  }
+
+  private void report(Core core, Throwable cause, boolean isUntrusted) {
+    if (!isClosed) {
+      loop.calls.connectionFailure = cause;
+      core.closed(link, describe(cause), isUntrusted);
+    }
   }
 
   /** The JDK shows an alert only in its message. */
-  private static boolean isRefusal(Exception cause) {
+  private static boolean isRefusal(Throwable cause) {
     return cause instanceof SSLException && String.valueOf(cause.getMessage())
         .matches(".*Received fatal alert: (?!internal_error).*");
   }
 
-  private String describe(Exception cause) {
+  private String describe(Throwable cause) {
     return endpoint + ": "
         + (isRefusal(cause) ? "the agent refuses this client's certificate: " : "")
-        + (cause.getMessage() == null ? cause : cause.getMessage());
+        + (cause.getMessage() == null || cause instanceof Error ? cause : cause.getMessage());
   }
 
   @Override

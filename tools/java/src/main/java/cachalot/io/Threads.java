@@ -34,8 +34,13 @@ public final class Threads {
 
   /** Logs from another thread, so that a slow handler delays no renewal. */
   public static void log(Level level, String text, Throwable cause) {
-    if (LOG.isLoggable(level)) {
-      LOGGER.execute(() -> LOG.log(level, printable(text), cause));
+    try {
+      if (LOG.isLoggable(level)) {
+        LOGGER.execute(() -> LOG.log(level, printable(text), cause));
+      }
+    } catch (RuntimeException | Error e) {
+      // A broken logger, or a lack of threads, must not cost a lock.
+      return;
     }
   }
 
