@@ -54,6 +54,15 @@ final class RecipesTest {
   }
 
   @Test
+  void shedLockEndsTheLockOfAHungTask() throws InterruptedException {
+    SimpleLock hung = lock(Duration.ofMillis(50), Duration.ZERO).orElseThrow();
+    cluster.connect().acquire("shedlock/task");
+    hung.unlock();
+    assertFalse(Thread.interrupted());
+    assertTrue(lock().isEmpty());
+  }
+
+  @Test
   void shedLockInterruptsATaskThatLosesItsLock() {
     SimpleLock lock = lock().orElseThrow();
     cluster.lose("shedlock/task");

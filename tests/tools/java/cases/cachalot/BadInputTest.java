@@ -66,6 +66,11 @@ final class BadInputTest {
       assertInvalid("lease", () -> options.lease(Duration.ofMillis(99)));
       assertInvalid("lease", () -> options.lease(Duration.ofSeconds(Long.MAX_VALUE)));
       assertInvalid("hold", () -> options.holdAtLeast(Duration.ofSeconds(-1)));
+      assertInvalid("maximum hold", () -> options.holdAtMost(Duration.ZERO));
+      LockOptions bounded = options.holdAtMost(Duration.ofHours(1));
+      assertInvalid("longer", () -> client.acquire("b", bounded.holdAtLeast(Duration.ofHours(2))));
+      assertFails(IllegalStateException.class, "maximum hold",
+          () -> client.acquire("b", bounded).detach(Duration.ofHours(2)));
       assertInvalid("permits", () -> options.permits(1, 2));
       for (String ticket : List.of("", "cachalot1.!", "cachalot1.e30", "cachalot1.W10")) {
         assertInvalid("not a ticket", () -> client.adopt(ticket));

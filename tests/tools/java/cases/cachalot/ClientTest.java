@@ -145,6 +145,15 @@ final class ClientTest {
   }
 
   @Test
+  void aHungHolderIsToldBeforeItsMaximumHoldPassesTheLockOn() throws Exception {
+    HeldLock hung = client.acquire("hung",
+        DEFAULTS.lease(Duration.ofMillis(500)).holdAtMost(Duration.ofSeconds(1)));
+    other.acquire("hung").release();
+    assertFalse(hung.isHeld());
+    assertEquals(Reason.NOT_HELD, hung.lost().get().reason());
+  }
+
+  @Test
   void aCycleOfWaitsIsADeadlock() throws Exception {
     HeldLock left = client.acquire("left");
     HeldLock right = other.acquire("right");

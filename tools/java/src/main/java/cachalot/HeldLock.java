@@ -4,6 +4,7 @@ import cachalot.core.Holder;
 import cachalot.core.Lease;
 import cachalot.core.Reply;
 import cachalot.core.Terms;
+import cachalot.core.Time;
 import cachalot.io.Clock;
 import cachalot.io.Result;
 import cachalot.io.Threads;
@@ -92,9 +93,10 @@ public final class HeldLock implements AutoCloseable {
     }
     // The loop is late, as after a pause of the whole process.
     if (loss == null && !isReleased.get()) {
-      loss = Reply.EXPIRED;
-      stop.raise(Reply.EXPIRED);
-      client.loop.post(core -> lease.stop(Reply.EXPIRED));
+      Reply cause = lease.whyExpired();
+      client.loop.post(core -> lease.stop(cause));
+      loss = cause;
+      stop.raise(cause);
     }
     return 0;
   }
@@ -141,8 +143,9 @@ public final class HeldLock implements AutoCloseable {
    */
   public String detach(Duration leaseTime) {
     long ttl = Arguments.lease(leaseTime);
-    if (terms.hold() > 0 || terms.claim().has("permits")) {
-      throw new IllegalStateException("a permit or a lock with a minimum hold cannot be detached");
+    if (terms.hold() > 0 || terms.maxHold() < Time.NEVER || terms.claim().has("permits")) {
+      throw new IllegalStateException(
+          "a permit or a lock with a minimum or maximum hold cannot be detached");
     }
     nanosLeft();
     if (isReleased.getAndSet(true)) {

@@ -18,6 +18,7 @@ public final class LockOptions {
     List<HeldLock> holding = List.of();
     long lease = 30 * Time.SECOND;
     long hold;
+    long maxHold = Time.NEVER;
   }
 
   private final Values values;
@@ -79,6 +80,15 @@ public final class LockOptions {
     return with(copy -> copy.hold = Arguments.upTo("the minimum hold", hold, Duration.ofDays(1)));
   }
 
+  /**
+   * Ends the lock this long after its grant, even if its holder hangs. The holder is told to stop
+   * shortly before, as for any expiry. A longer lease is shortened to this time.
+   */
+  public LockOptions holdAtMost(Duration hold) {
+    Arguments.require(!hold.isNegative() && !hold.isZero(), "the maximum hold must be positive");
+    return with(copy -> copy.maxHold = Arguments.wait(hold));
+  }
+
   private LockOptions with(Consumer<Values> change) {
     Values copy = new Values();
     copy.claim.with(values.claim);
@@ -86,6 +96,7 @@ public final class LockOptions {
     copy.holding = values.holding;
     copy.lease = values.lease;
     copy.hold = values.hold;
+    copy.maxHold = values.maxHold;
     change.accept(copy);
     return new LockOptions(copy);
   }
@@ -100,7 +111,10 @@ public final class LockOptions {
   }
 
   Terms terms(String key, String defaultOwner) {
+    Arguments.require(values.hold <= values.maxHold,
+        "the minimum hold must not be longer than the maximum hold");
     return new Terms(Fields.of("key", Arguments.key(key)).with(values.claim),
-        Fields.of("owner", defaultOwner).with(values.labels), values.lease, values.hold);
+        Fields.of("owner", defaultOwner).with(values.labels), values.lease, values.hold,
+        values.maxHold);
   }
 }

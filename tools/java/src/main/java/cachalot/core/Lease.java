@@ -42,6 +42,8 @@ public class Lease {
   private int uses;
   /** The same grant in the core that has replaced this one, or null. */
   private Lease successor;
+  /** The end of the maximum hold. */
+  private volatile long limit = Time.NEVER;
   private volatile Promise own = Promise.NONE;
   private volatile Lease attachedTo;
 
@@ -59,7 +61,7 @@ public class Lease {
     ordersWrites = grant.flag("orders_writes");
     firstLeaseEnd = core.now + terms.firstTtl();
     renewal = core.timers.create(this::due);
-    warning = core.timers.create(() -> stop(Reply.EXPIRED));
+    warning = core.timers.create(() -> stop(whyExpired()));
     expiry = core.timers.create(this::expire);
     promiseLength = core.promiseLengths.create(null);
     core.leases.put(token(), this);
@@ -111,10 +113,29 @@ public class Lease {
   }
 
   final long ttlToRenew() {
-    return isUnconfirmed() ? terms.longestTtl() : terms.ttl();
+    return isUnconfirmed() ? terms.longestTtl()
+        : Math.min(terms.ttl(), Math.max(limit - core.now, Terms.SHORTEST_TTL));
+  }
+
+  /** A shared lease would extend a lock past its limit. */
+  final boolean isLimited() {
+    return terms.maxHold() < Time.NEVER;
+  }
+
+  /** Whether another renewal would gain less than the shortest lease. */
+  private boolean isRenewedToLimit() {
+    return limit - own.deadline() < Terms.SHORTEST_TTL;
+  }
+
+  /** Why the last promise has run out. Any thread may ask. */
+  public final Reply whyExpired() {
+    return isRenewedToLimit() ? Reply.HELD_TOO_LONG : Reply.EXPIRED;
   }
 
   void due() {
+    if (isRenewedToLimit() && !core.renewals.isUnanswered(this)) {
+      return;
+    }
     core.sharedLeases.join(this);
     if (anchor != null) {
       renew();
@@ -195,12 +216,13 @@ public class Lease {
   void confirm() {
     state = State.HELD;
     holdEnd = core.now + terms.hold();
-    watch();
+    limit = core.now + terms.maxHold();
+    extend(own);
     onConfirmation.run();
   }
 
   final void extend(Promise promise) {
-    own = own.orLater(promise);
+    own = own.orLater(promise).within(limit, terms.maxHold());
     watch();
   }
 

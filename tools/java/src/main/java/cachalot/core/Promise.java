@@ -20,6 +20,11 @@ public record Promise(long deadline, long length) {
     return deadline - length / 2;
   }
 
+  /** The part of this promise that is within a hold of the given end and length. */
+  Promise within(long end, long hold) {
+    return deadline <= end ? this : new Promise(end, Math.min(length, hold));
+  }
+
   Promise orLater(Promise other) {
     return other.deadline > deadline ? other : this;
   }

@@ -8,6 +8,8 @@ public record Reply(int status, Fields body, Link link, long sentAt, Throwable c
   static final Reply BROKEN = failure("unavailable", "the connection has ended", true);
   public static final Reply CLOSED = refusal("closed", "the client is closed");
   public static final Reply EXPIRED = refusal("not-held", "the lock was not renewed in time");
+  public static final Reply HELD_TOO_LONG =
+      refusal("not-held", "the lock has reached its maximum hold");
 
   public Reply(int status, Fields body, Link link, long sentAt) {
     this(status, body, link, sentAt, null);

@@ -72,7 +72,7 @@ final class SharedLeases {
   /** Takes a lock whose renewal is due, and acquires an anchor if its group needs one. */
   void join(Lease lease) {
     Link link = core.links.current;
-    if (link == null || !lease.isPortable || lease.terms.hold() > 0) {
+    if (link == null || !lease.isPortable || lease.terms.hold() > 0 || lease.isLimited()) {
       return;
     }
     if (lease.group == null) {

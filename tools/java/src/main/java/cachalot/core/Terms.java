@@ -9,8 +9,19 @@ import java.nio.charset.StandardCharsets;
  * @param claim the fields that a cancellation repeats: key, mode, permits, takes and also
  * @param labels owner and delay
  * @param hold the minimum hold, or zero
+ * @param maxHold the maximum hold, or {@link Time#NEVER}
  */
-public record Terms(Fields claim, Fields labels, long ttl, long hold) {
+public record Terms(Fields claim, Fields labels, long ttl, long hold, long maxHold) {
+  static final long SHORTEST_TTL = 100 * Time.MILLISECOND;
+
+  public Terms {
+    ttl = Math.min(ttl, Math.max(maxHold, SHORTEST_TTL));
+  }
+
+  public Terms(Fields claim, Fields labels, long ttl, long hold) {
+    this(claim, labels, ttl, hold, Time.NEVER);
+  }
+
   Fields key() {
     return claim.only("key", "key_base64");
   }
