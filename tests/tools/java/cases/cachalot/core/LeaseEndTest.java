@@ -2,6 +2,7 @@ package cachalot.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -50,6 +51,16 @@ final class LeaseEndTest implements Host, Holder {
     hold(1, Time.MINUTE, 20 * Time.MILLISECOND);
     assertEndsAt(20 * Time.MILLISECOND);
     assertEquals(Terms.SHORTEST_TTL, leaseEnd);
+  }
+
+  @Test
+  void aLockLeavesItsSharedLeaseForItsLastLease() {
+    hold(20, 10 * Time.SECOND, Time.NEVER);
+    runUntil(30 * Time.SECOND);
+    assertNotNull(leases.get(0).anchor);
+    leases.get(0).endAfterOneLease();
+    assertEndsAt(40 * Time.SECOND);
+    assertEquals(19, leases.stream().filter(Lease::isHeld).count());
   }
 
   @Test

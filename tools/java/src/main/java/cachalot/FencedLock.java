@@ -11,8 +11,11 @@ import java.util.concurrent.locks.Lock;
 
 /**
  * A distributed lock as a reentrant {@link Lock} that belongs to a thread. The threads of one
- * client queue locally, so a key costs one pending acquire. After a loss, locking it again and each
- * {@link #unlock} throw {@link LockLostException}.
+ * client queue locally, so a key costs one pending acquire.
+ *
+ * <p>After a loss, other threads can take the key without an unlock. The holder is told once for
+ * each time that it has locked: {@link #isHeldByCurrentThread} returns false, or locking or
+ * unlocking throws {@link LockLostException}. After that, locking gets it a new grant.
  */
 public final class FencedLock implements Lock {
   private interface Acquirer<E extends Exception> {
@@ -70,20 +73,65 @@ public final class FencedLock implements Lock {
 
   private <E extends Exception> boolean enter(Acquirer<E> acquirer) throws E {
     Turn turn = client.queues.own(key);
-    if (turn != null) {
+    if (turn == null || turn.unreported == 0) {
+      return takeNewGrant(acquirer, turn);
+    }
+    if (!isHeld(turn)) {
       turn.held.checkHeld();
-    } else {
-      turn = client.queues.join(key);
-      try {
-        turn.held = acquirer.acquire(turn).orElse(null);
-      } finally {
-        if (turn.held == null) {
-          client.queues.leave(key, turn);
-        }
-      }
     }
     turn.holds++;
-    return turn.held != null;
+    turn.unreported++;
+    return true;
+  }
+
+  private <E extends Exception> boolean takeNewGrant(Acquirer<E> acquirer, Turn lost) throws E {
+    Turn turn = new Turn();
+    turn.outer = lost;
+    Runnable leave = () -> client.queues.leave(key, turn);
+    try {
+      client.queues.join(key, turn);
+      if (lost != null) {
+        giveUp(lost);
+      }
+      turn.held = acquirer.acquire(turn).orElse(null);
+    } finally {
+      if (turn.held == null) {
+        client.queues.end(key, turn);
+      }
+    }
+    if (turn.held == null) {
+      return false;
+    }
+    turn.holds = 1;
+    turn.unreported = 1;
+    turn.held.onLoss(leave);
+    return true;
+  }
+
+  /** A revoked grant would keep its own thread waiting. Earlier losses are merged into this one. */
+  private static void giveUp(Turn lost) {
+    lost.held.releaseIfLost();
+    if (lost.outer != null) {
+      lost.holds += lost.outer.holds;
+      lost.outer = null;
+    }
+  }
+
+  /** The caller passes a result of false on to the thread, which may then omit one unlock. */
+  private boolean isHeld(Turn turn) {
+    if (turn.held.isHeld()) {
+      return true;
+    }
+    client.queues.leave(key, turn);
+    countReport(turn);
+    return false;
+  }
+
+  private void countReport(Turn turn) {
+    if (turn.unreported > 0 && --turn.unreported == 0) {
+      // A closed client would otherwise renew the lock for ever.
+      client.loop.post(core -> turn.held.lease.endAfterOneLease());
+    }
   }
 
   private void checkOpen(boolean isOpen) {
@@ -97,13 +145,14 @@ public final class FencedLock implements Lock {
   public void unlock() {
     Turn turn = ownTurn();
     if (--turn.holds > 0) {
+      countReport(turn);
       turn.held.checkNotLost();
       return;
     }
     try {
       turn.held.close();
     } finally {
-      client.queues.leave(key, turn);
+      client.queues.end(key, turn);
     }
   }
 
@@ -115,7 +164,7 @@ public final class FencedLock implements Lock {
   /** Returns whether the calling thread has the lock, and may go on. */
   public boolean isHeldByCurrentThread() {
     Turn turn = client.queues.own(key);
-    return turn != null && turn.held.isHeld();
+    return turn != null && isHeld(turn);
   }
 
   private Turn ownTurn() {

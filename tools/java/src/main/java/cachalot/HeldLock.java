@@ -31,6 +31,7 @@ public final class HeldLock implements AutoCloseable {
   private final AtomicBoolean isReleased = new AtomicBoolean();
   /** Why the lock is lost. Closing the client stops the holder, but loses nothing. */
   private volatile Reply loss;
+  private volatile Runnable onLoss = () -> {};
   private volatile String value;
 
   HeldLock(Client client, Terms terms) {
@@ -56,6 +57,7 @@ public final class HeldLock implements AutoCloseable {
       public void stop(Reply cause) {
         if (cause != Reply.CLOSED) {
           loss = cause;
+          onLoss.run();
         }
         stop.raise(cause);
         if (cause != Reply.CLOSED) {
@@ -204,6 +206,21 @@ public final class HeldLock implements AutoCloseable {
       throw e;
     } catch (CachalotException e) {
       Threads.LOG.log(Level.WARNING, "the release is not confirmed: " + e.getMessage());
+    }
+  }
+
+  /** Sets a brief action that runs at least once when the lock is lost. */
+  void onLoss(Runnable action) {
+    onLoss = action;
+    if (loss != null) {
+      action.run();
+    }
+  }
+
+  /** Frees a lock that is lost. A later {@link #release} still reports the loss. */
+  void releaseIfLost() {
+    if (loss != null) {
+      client.call((core, done) -> lease.release(null, done));
     }
   }
 

@@ -42,7 +42,7 @@ public class Lease {
   private int uses;
   /** The same grant in the core that has replaced this one, or null. */
   private Lease successor;
-  /** The end of the maximum hold. */
+  /** The end of the maximum hold, or of the lease after {@link #endAfterOneLease}. */
   private volatile long limit = Time.NEVER;
   private volatile Promise own = Promise.NONE;
   private volatile Lease attachedTo;
@@ -119,7 +119,15 @@ public class Lease {
 
   /** A shared lease would extend a lock past its limit. */
   final boolean isLimited() {
-    return terms.maxHold() < Time.NEVER;
+    return terms.maxHold() < Time.NEVER || limit < Time.NEVER;
+  }
+
+  /** The holder knows that it must stop, but may never release the lock. */
+  public final void endAfterOneLease() {
+    if (isHeld()) {
+      limit = Math.min(limit, Math.max(core.now + terms.ttl(), holdEnd));
+      renew();
+    }
   }
 
   /** Whether another renewal would gain less than the shortest lease. */
@@ -129,7 +137,7 @@ public class Lease {
 
   /** Why the last promise has run out. Any thread may ask. */
   public final Reply whyExpired() {
-    return isRenewedToLimit() ? Reply.HELD_TOO_LONG : Reply.EXPIRED;
+    return terms.maxHold() < Time.NEVER && isRenewedToLimit() ? Reply.HELD_TOO_LONG : Reply.EXPIRED;
   }
 
   void due() {
@@ -202,7 +210,7 @@ public class Lease {
     }
     renewedOn = reply.link();
     long period = Math.max(promise.length() / 4, SHORTEST_INTERVAL);
-    if (group != null && isHeld() && uses == 0 && reply.sentAt() == askedAt) {
+    if (group != null && isHeld() && uses == 0 && !isLimited() && reply.sentAt() == askedAt) {
       period = group.offer(this, period);
     }
     renewal.set(reply.sentAt() + period);
