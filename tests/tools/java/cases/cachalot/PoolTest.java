@@ -2,6 +2,7 @@ package cachalot;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
@@ -12,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
@@ -68,6 +70,8 @@ final class PoolTest {
       assertFalse(client.lock("taken").tryLock(10, TimeUnit.MILLISECONDS));
       other.adopt(client.acquire("k").detach(Duration.ofMinutes(1))).release();
       other.watch("quiet").next(Duration.ofMillis(10));
+      HeldLock held = client.acquireAsync("k").thenApply(granted -> granted).join();
+      assertThrows(TimeoutException.class, () -> held.lost().get(10, TimeUnit.MILLISECONDS));
       other.close();
       return null;
     });

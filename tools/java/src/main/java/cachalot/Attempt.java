@@ -10,6 +10,7 @@ import cachalot.core.Time;
 import cachalot.io.Result;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
@@ -80,6 +81,29 @@ final class Attempt {
 
   Optional<HeldLock> lockIfFree(Reply reply) {
     return reply.is("held") || reply.is("timed-out") ? Optional.empty() : Optional.of(lock(reply));
+  }
+
+  /** Like {@link #join}, without waiting. Whoever else completes the future withdraws it. */
+  <T> CompletableFuture<T> toFuture(BiFunction<Attempt, Reply, T> convert) {
+    CompletableFuture<T> future = new PassiveFuture<>();
+    T granted = convert.apply(this, Reply.OK);
+    Runnable withdrawUnlessGranted = () -> {
+      if (future.isCompletedExceptionally() || future.getNow(null) != granted) {
+        withdraw();
+      }
+    };
+    future.whenComplete((result, failure) -> withdrawUnlessGranted.run());
+    client.loop.helpers.reserve();
+    client.loop.call(this::send, reply -> client.loop.helpers.execute(() -> {
+      try {
+        future.complete(reply.isOk() ? granted : convert.apply(this, reply));
+      } catch (CachalotException e) {
+        future.completeExceptionally(e);
+      }
+      // After a cancellation, a callback of the application may block ahead of the one above.
+      withdrawUnlessGranted.run();
+    }));
+    return future;
   }
 
   private Result<Reply> start() {

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -76,6 +77,26 @@ public final class Client implements AutoCloseable {
   public Optional<HeldLock> tryAcquire(String key, LockOptions options, Duration wait)
       throws InterruptedException {
     return new Attempt(this, key, options, Arguments.wait(wait)).await();
+  }
+
+  /** Like {@link #acquireAsync(String, LockOptions)}, with the default options. */
+  public CompletableFuture<HeldLock> acquireAsync(String key) {
+    return acquireAsync(key, LockOptions.defaults());
+  }
+
+  /**
+   * Asks for a lock without blocking. Cancelling the future, or completing it as {@code orTimeout}
+   * does, withdraws the request; cancelling a dependent stage does not. If the future already has
+   * the lock, the caller must release it. Callbacks may block.
+   */
+  public CompletableFuture<HeldLock> acquireAsync(String key, LockOptions options) {
+    return new Attempt(this, key, options, Time.NEVER).toFuture(Attempt::lock);
+  }
+
+  /** Like {@link #acquireAsync(String, LockOptions)}, for a limited time. */
+  public CompletableFuture<Optional<HeldLock>> tryAcquireAsync(
+      String key, LockOptions options, Duration wait) {
+    return new Attempt(this, key, options, Arguments.wait(wait)).toFuture(Attempt::lockIfFree);
   }
 
   /** Returns a reentrant view of a lock with a lease of 30 s. */
