@@ -2,14 +2,12 @@ package cachalot;
 
 import cachalot.io.Result;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.WeakHashMap;
 
 /** The threads of one client that want each key. Only the first asks the cluster. */
 final class LocalQueues {
-  /** One thread's place, and then its grant. Other threads use only {@code begun}. */
+  /** One thread's place, and then its grant. Only that thread uses the grant and the counts. */
   static final class Turn {
     /** True when the thread is the first; false if the client is closed before. */
     final Result<Boolean> begun = new Result<>();
@@ -19,10 +17,13 @@ final class LocalQueues {
     long unreported;
     /** A lost grant of the same thread, whose unlocks may still follow, or null. */
     Turn outer;
+    /** Its neighbours in a ring, or null. To leave a ring needs no memory, so it cannot fail. */
+    private Turn previous;
+    private Turn next;
   }
 
   // No thread waits within these methods, so their monitor does not pin a virtual thread.
-  private final Map<String, Set<Turn>> queues = new HashMap<>();
+  private final Map<String, Turn> firsts = new HashMap<>();
   /** A lost grant leaves its queue, but stays here until it is unlocked or its thread ends. */
   private final Map<Thread, Map<String, Turn>> owned = new WeakHashMap<>();
   private boolean isClosed;
@@ -35,24 +36,31 @@ final class LocalQueues {
   /** The calling thread must {@link #end} the turn, even if this throws. */
   synchronized void join(String key, Turn turn) {
     owned.computeIfAbsent(Thread.currentThread(), any -> new HashMap<>()).put(key, turn);
-    Set<Turn> queue = queues.computeIfAbsent(key, any -> new LinkedHashSet<>());
-    queue.add(turn);
-    if (isClosed || queue.size() == 1) {
+    Turn first = firsts.getOrDefault(key, turn);
+    turn.next = first;
+    turn.previous = first == turn ? turn : first.previous;
+    turn.previous.next = turn;
+    first.previous = turn;
+    firsts.put(key, first);
+    if (isClosed || first == turn) {
       turn.begun.complete(!isClosed);
     }
   }
 
   /** Lets the next thread ask the cluster. Any thread may call this, and more than once. */
   synchronized void leave(String key, Turn turn) {
-    Set<Turn> queue = queues.get(key);
-    if (queue == null) {
+    Turn next = turn.next;
+    if (next == null) {
       return;
     }
-    queue.remove(turn);
-    if (queue.isEmpty()) {
-      queues.remove(key);
-    } else {
-      queue.iterator().next().begun.complete(true);
+    next.previous = turn.previous;
+    turn.previous.next = next;
+    turn.previous = null;
+    turn.next = null;
+    if (next == turn) {
+      firsts.remove(key);
+    } else if (firsts.replace(key, turn, next)) {
+      next.begun.complete(true);
     }
   }
 
@@ -68,6 +76,10 @@ final class LocalQueues {
 
   synchronized void close() {
     isClosed = true;
-    queues.values().forEach(queue -> queue.forEach(turn -> turn.begun.complete(false)));
+    for (Turn first : firsts.values()) {
+      for (Turn turn = first.next; turn != first; turn = turn.next) {
+        turn.begun.complete(false);
+      }
+    }
   }
 }

@@ -11,6 +11,11 @@ final class StopSignal {
   /** Further callers share one future, so that a loop around lost().isDone() fills no heap. */
   private static final int FUTURES_MAX = 256;
 
+  static {
+    // A class whose initialization meets a full heap stays unusable, so a loss is rehearsed here.
+    new PassiveFuture<>().complete(new LockLostException("", Reply.EXPIRED));
+  }
+
   private final String key;
   private final Helpers helpers;
   private final List<CompletableFuture<LockLostException>> futures = new ArrayList<>();
