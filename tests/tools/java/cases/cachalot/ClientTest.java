@@ -154,6 +154,14 @@ final class ClientTest {
   }
 
   @Test
+  void anAdoptedLockCanHaveAMaximumHold() throws Exception {
+    String ticket = other.acquire("bounded").detach(LONG);
+    try (HeldLock lock = client.adopt(ticket, Duration.ofHours(1), LONG)) {
+      assertTrue(lock.isHeld() && lock.remaining().compareTo(LONG) < 0);
+    }
+  }
+
+  @Test
   void aCycleOfWaitsIsADeadlock() throws Exception {
     HeldLock left = client.acquire("left");
     HeldLock right = other.acquire("right");

@@ -37,6 +37,11 @@ final class Arguments {
     return duration.toNanos();
   }
 
+  static long maxHold(Duration hold) {
+    require(!hold.isNegative() && !hold.isZero(), "the maximum hold must be positive");
+    return wait(hold);
+  }
+
   /** As in the JDK, a negative wait is none. */
   static long wait(Duration wait) {
     return wait.isNegative() ? 0 : wait.compareTo(FOR_EVER) < 0 ? wait.toNanos() : Time.NEVER;

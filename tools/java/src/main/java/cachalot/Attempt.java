@@ -36,8 +36,8 @@ final class Attempt {
     request = (core, holder) -> core.acquire(terms, wait, holding, holder)::cancel;
   }
 
-  Attempt(Client client, Ticket ticket, long lease) {
-    Terms terms = ticket.terms(lease);
+  Attempt(Client client, Ticket ticket, long lease, long maxHold) {
+    Terms terms = ticket.terms(lease, maxHold);
     this.client = client;
     lock = new HeldLock(client, terms);
     request = (core, holder) -> {

@@ -118,7 +118,13 @@ public final class Client implements AutoCloseable {
 
   /** Takes over the lock of a ticket, under a higher token. A ticket works once. */
   public HeldLock adopt(String ticket, Duration lease) {
-    return new Attempt(this, Ticket.parse(ticket), Arguments.lease(lease)).join(Attempt::lock);
+    return adopt(ticket, lease, Duration.ofNanos(Time.NEVER));
+  }
+
+  /** Takes over the lock of a ticket for a limited time. */
+  public HeldLock adopt(String ticket, Duration lease, Duration holdAtMost) {
+    return new Attempt(this, Ticket.parse(ticket), Arguments.lease(lease),
+        Arguments.maxHold(holdAtMost)).join(Attempt::lock);
   }
 
   /** Reads a lock. A free one has no holders. */

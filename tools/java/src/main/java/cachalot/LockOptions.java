@@ -85,8 +85,7 @@ public final class LockOptions {
    * shortly before, as for any expiry. A longer lease is shortened to this time.
    */
   public LockOptions holdAtMost(Duration hold) {
-    Arguments.require(!hold.isNegative() && !hold.isZero(), "the maximum hold must be positive");
-    return with(copy -> copy.maxHold = Arguments.wait(hold));
+    return with(copy -> copy.maxHold = Arguments.maxHold(hold));
   }
 
   private LockOptions with(Consumer<Values> change) {

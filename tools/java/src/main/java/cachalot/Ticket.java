@@ -31,8 +31,8 @@ record Ticket(Fields fields) {
     }
   }
 
-  Terms terms(long lease) {
+  Terms terms(long lease, long maxHold) {
     return new Terms(fields.only("key", "key_base64", "mode", "also"),
-        fields.only("owner", "owner_base64", "delay"), lease, 0);
+        fields.only("owner", "owner_base64", "delay"), lease, 0, maxHold);
   }
 }
