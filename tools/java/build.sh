@@ -16,6 +16,7 @@ cd "$(dirname "$0")"
 name=cachalot-$(sed -n 's|^  <version>\(.*\)</version>$|\1|p' pom.xml)
 install -m 644 pom.xml "$output/$name.pom"
 cp -rL --no-preserve=mode src/main/java "$work/sources"
+install -m 644 src/main/module/module-info.java "$work"
 cd "$work"
 
 # pack DIR JAR OPTION...: the same files give the same jar.
@@ -25,10 +26,10 @@ pack() (
   jar --create --date=2023-11-14T22:13:20Z --file "$output/$2" "${@:3}" "${files[@]}"
 )
 
-find sources -name '*.java' -exec javac --release 17 -Xlint:all -Werror -g -d classes {} +
 javadoc --release 17 -Xdoclint:all,-missing -Werror -quiet -notimestamp -windowtitle Cachalot \
   -sourcepath sources -d javadoc cachalot
-echo "Automatic-Module-Name: cachalot" >manifest
-pack classes "$name.jar" --manifest "$work/manifest"
+mv module-info.java sources
+find sources -name '*.java' -exec javac --release 17 -Xlint:all -Werror -g -d classes {} +
+pack classes "$name.jar"
 pack sources "$name-sources.jar"
 pack javadoc "$name-javadoc.jar"
