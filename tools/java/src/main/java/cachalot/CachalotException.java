@@ -28,7 +28,9 @@ public class CachalotException extends RuntimeException {
     REFUSED
   }
 
+  /** Why the call has failed. */
   private final Reason reason;
+  /** False if nothing was held or written. */
   private final boolean mayHaveTakenEffect;
 
   CachalotException(String subject, Reply failure) {
@@ -46,12 +48,12 @@ public class CachalotException extends RuntimeException {
     mayHaveTakenEffect = failure.isUnknown();
   }
 
-  /** Returns the cause of the failure. */
+  /** {@return the kind of the failure} */
   public Reason reason() {
     return reason;
   }
 
-  /** Returns false if nothing was held or written. The client undoes an acquire by itself. */
+  /** {@return false if nothing was held or written} The client undoes an acquire by itself. */
   public boolean mayHaveTakenEffect() {
     return mayHaveTakenEffect;
   }

@@ -29,6 +29,7 @@ import java.util.function.Consumer;
  *
  * <p>A call that fails throws {@link CachalotException}. An interrupt ends the calls that declare
  * {@link InterruptedException}. The others return within the timeout, and leave the flag set.
+ * A null argument is a {@link NullPointerException}.
  */
 public final class Client implements AutoCloseable {
   final Loop loop;
@@ -43,43 +44,106 @@ public final class Client implements AutoCloseable {
     loop = new Loop(agents, timeout);
   }
 
-  /** Returns a client of {@code CACHALOT_AGENT}, or else of this machine's agent. */
+  /**
+   * Returns a client of {@code CACHALOT_AGENT}, or else of this machine's agent.
+   *
+   * @return a client, which the caller must close
+   * @throws IllegalArgumentException if an agent's address is malformed
+   * @throws CachalotException if a certificate's file cannot be used
+   */
   public static Client connect() {
     return builder().connect();
   }
 
-  /** Returns the settings of {@link #connect}, to be changed. */
+  /**
+   * Returns the settings of {@link #connect}, to be changed.
+   *
+   * @return a new builder
+   */
   public static ClientBuilder builder() {
     return new ClientBuilder(System.getenv());
   }
 
-  /** Waits for an exclusive lock with a lease of 30 s. */
+  /**
+   * Waits for an exclusive lock with a lease of 30 s.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @return the lock, which the caller must release
+   * @throws InterruptedException if the thread is interrupted; the request is withdrawn
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public HeldLock acquire(String key) throws InterruptedException {
     return acquire(key, LockOptions.defaults());
   }
 
-  /** Waits for a lock, through any outage. Locks are not reentrant; see {@link #lock}. */
+  /**
+   * Waits for a lock, through any outage. Locks are not reentrant; see {@link #lock}.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @param options how to acquire the lock
+   * @return the lock, which the caller must release
+   * @throws InterruptedException if the thread is interrupted; the request is withdrawn
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public HeldLock acquire(String key, LockOptions options) throws InterruptedException {
     return new Attempt(this, key, options, Time.NEVER).await().orElseThrow();
   }
 
-  /** Takes an exclusive lock with a lease of 30 s if it is free. */
+  /**
+   * Takes an exclusive lock with a lease of 30 s if it is free.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @return the lock, or nothing if others have it
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public Optional<HeldLock> tryAcquire(String key) {
     return tryAcquire(key, LockOptions.defaults());
   }
 
-  /** Takes a lock if it is free. */
+  /**
+   * Takes a lock if it is free.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @param options how to acquire the lock
+   * @return the lock, or nothing if others have it
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public Optional<HeldLock> tryAcquire(String key, LockOptions options) {
     return new Attempt(this, key, options, 0).join(Attempt::lockIfFree);
   }
 
-  /** Waits for a lock for a limited time. In an outage, it fails up to one timeout later. */
+  /**
+   * Waits for a lock for a limited time. In an outage, it fails up to one timeout later.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @param options how to acquire the lock
+   * @param wait the longest wait; zero or less does not wait
+   * @return the lock, or nothing if others have it
+   * @throws InterruptedException if the thread is interrupted; the request is withdrawn
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public Optional<HeldLock> tryAcquire(String key, LockOptions options, Duration wait)
       throws InterruptedException {
     return new Attempt(this, key, options, Arguments.wait(wait)).await();
   }
 
-  /** Like {@link #acquireAsync(String, LockOptions)}, with the default options. */
+  /**
+   * Like {@link #acquireAsync(String, LockOptions)}, with the default options.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @return a future of the lock, which may fail with {@link CachalotException}
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public CompletableFuture<HeldLock> acquireAsync(String key) {
     return acquireAsync(key, LockOptions.defaults());
   }
@@ -88,46 +152,108 @@ public final class Client implements AutoCloseable {
    * Asks for a lock without blocking. Cancelling the future, or completing it as {@code orTimeout}
    * does, withdraws the request; cancelling a dependent stage does not. If the future already has
    * the lock, the caller must release it. Callbacks may block.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @param options how to acquire the lock
+   * @return a future of the lock, which may fail with {@link CachalotException}
+   * @throws IllegalArgumentException if an argument is invalid
    */
   public CompletableFuture<HeldLock> acquireAsync(String key, LockOptions options) {
     return new Attempt(this, key, options, Time.NEVER).toFuture(Attempt::lock);
   }
 
-  /** Like {@link #acquireAsync(String, LockOptions)}, for a limited time. */
+  /**
+   * Like {@link #acquireAsync(String, LockOptions)}, for a limited time.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @param options how to acquire the lock
+   * @param wait the longest wait; zero or less does not wait
+   * @return a future of the lock, or of nothing if others have kept it
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public CompletableFuture<Optional<HeldLock>> tryAcquireAsync(
       String key, LockOptions options, Duration wait) {
     return new Attempt(this, key, options, Arguments.wait(wait)).toFuture(Attempt::lockIfFree);
   }
 
-  /** Returns a reentrant view of a lock with a lease of 30 s. */
+  /**
+   * Returns a reentrant view of a lock with a lease of 30 s.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @return the view; creating it takes no lock
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public FencedLock lock(String key) {
     return lock(key, LockOptions.defaults());
   }
 
-  /** Returns a reentrant view of an exclusive lock. All views of one key are the same lock. */
+  /**
+   * Returns a reentrant view of an exclusive lock. All views of one key are the same lock.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @param options how to acquire the lock
+   * @return the view; creating it takes no lock
+   * @throws IllegalArgumentException if an argument is invalid, or the options ask for anything but
+   *     one exclusive key
+   */
   public FencedLock lock(String key, LockOptions options) {
     Arguments.require(options.isOneExclusiveKey(),
         "a reentrant lock is one exclusive key; use acquire() for modes, permits and more keys");
     return new FencedLock(this, Arguments.key(key), options);
   }
 
-  /** Takes over the lock of a ticket from {@link HeldLock#detach}, with a lease of 30 s. */
+  /**
+   * Takes over the lock of a ticket from {@link HeldLock#detach}, with a lease of 30 s.
+   *
+   * @param ticket a result of {@link HeldLock#detach}
+   * @return the lock, which the caller must release
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public HeldLock adopt(String ticket) {
     return adopt(ticket, Duration.ofSeconds(30));
   }
 
-  /** Takes over the lock of a ticket, under a higher token. A ticket works once. */
+  /**
+   * Takes over the lock of a ticket, under a higher token. A ticket works once.
+   *
+   * @param ticket a result of {@link HeldLock#detach}
+   * @param lease the lease, from 100 ms to 24 hours
+   * @return the lock, which the caller must release
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public HeldLock adopt(String ticket, Duration lease) {
     return adopt(ticket, lease, Duration.ofNanos(Time.NEVER));
   }
 
-  /** Takes over the lock of a ticket for a limited time. */
+  /**
+   * Takes over the lock of a ticket for a limited time.
+   *
+   * @param ticket a result of {@link HeldLock#detach}
+   * @param lease the lease, from 100 ms to 24 hours
+   * @param holdAtMost as in {@link LockOptions#holdAtMost}
+   * @return the lock, which the caller must release
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public HeldLock adopt(String ticket, Duration lease, Duration holdAtMost) {
     return new Attempt(this, Ticket.parse(ticket), Arguments.lease(lease),
         Arguments.maxHold(holdAtMost)).join(Attempt::lock);
   }
 
-  /** Reads a lock. A free one has no holders. */
+  /**
+   * Reads a lock. A free one has no holders.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @return its holders, waiters and value
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public LockState get(String key) {
     Fields state = read(key, "lock", Fields.of("key", Arguments.key(key)));
     LockSummary summary = LockSummary.of(key, state.objects("locks"));
@@ -135,7 +261,15 @@ public final class Client implements AutoCloseable {
     return new LockState(summary.holders(), waiters, state.text("value"));
   }
 
-  /** Lists the locks whose keys have a prefix, and that have holders, waiters or a value. */
+  /**
+   * Lists the locks whose keys have a prefix, and that have holders, waiters or a value.
+   *
+   * @param prefix the beginning of the keys; the empty string matches all
+   * @return the locks, in the order of their keys
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public List<LockSummary> list(String prefix) {
     Fields query = Fields.of("prefix", Arguments.text("the prefix", prefix, 0, 1024));
     Map<String, List<Fields>> entries = new LinkedHashMap<>();
@@ -159,32 +293,71 @@ public final class Client implements AutoCloseable {
     return position.with("after_token", entry.has("token") ? entry.text("token") : null);
   }
 
-  /** Asks the leader whether a token holds a lock. */
+  /**
+   * Asks the leader whether a token holds a lock.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @param token a fencing token
+   * @return whether the token holds the lock
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public boolean verify(String key, long token) {
     Fields query = Fields.of("key", Arguments.key(key)).with("token", Long.toString(token));
     Reply reply = call((core, done) -> core.read("verify", query, done));
     return !reply.is("not-held") && check(key, reply).isOk();
   }
 
-  /** Tells the holders of a lock to stop. It is free when they release it, or within a minute. */
+  /**
+   * Tells the holders of a lock to stop. It is free when they release it, or within a minute.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @param reason what the holders are told, in 1 to 256 bytes
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public void revoke(String key, String reason) {
     Fields request = Fields.of("key", Arguments.key(key))
         .with("reason", Arguments.text("the reason", reason, 1, 256));
     check(key, call((core, done) -> core.revoke(request, done)));
   }
 
-  /** Returns the events of a lock from now on. */
+  /**
+   * Returns the events of a lock from now on.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @return a watch, which the caller must close
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public Watch watch(String key) {
     return new Watch(this, key, Fields.of("key", Arguments.key(key)));
   }
 
-  /** Returns the events of all locks whose keys have a prefix, from now on. */
+  /**
+   * Returns the events of all locks whose keys have a prefix, from now on.
+   *
+   * @param prefix the beginning of the keys; the empty string matches all
+   * @return a watch, which the caller must close
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public Watch watchPrefix(String prefix) {
     return new Watch(
         this, prefix, Fields.of("prefix", Arguments.text("the prefix", prefix, 0, 1024)));
   }
 
-  /** Returns the election of this name, which candidates in any language can share. */
+  /**
+   * Returns the election of this name, which candidates in any language can share.
+   *
+   * @param name the election's name, of 1 to 1015 bytes
+   * @return the election; creating it sends no request
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public Election election(String name) {
     return new Election(this, name);
   }

@@ -28,50 +28,99 @@ public final class ClientBuilder {
     variables = new HashMap<>(environment);
   }
 
-  /** Sets {@code CACHALOT_AGENT}: socket paths and {@code [https://]HOST:PORT}, with commas. */
+  /**
+   * Sets {@code CACHALOT_AGENT}: socket paths and {@code [https://]HOST:PORT}, with commas.
+   *
+   * @param agents the agents, in the order in which they are tried
+   * @return this builder
+   */
   public ClientBuilder agents(String agents) {
     return set("CACHALOT_AGENT", agents);
   }
 
-  /** Sets {@code CACHALOT_AGENT_USER}: a further user whose local agent is trusted. */
+  /**
+   * Sets {@code CACHALOT_AGENT_USER}: a further user whose local agent is trusted.
+   *
+   * @param nameOrNumber the user's name or id
+   * @return this builder
+   */
   public ClientBuilder agentUser(String nameOrNumber) {
     return set("CACHALOT_AGENT_USER", nameOrNumber);
   }
 
-  /** Sets {@code CACHALOT_CLIENT_CERT}: a PEM file, or the directory of all files. */
+  /**
+   * Sets {@code CACHALOT_CLIENT_CERT}: a PEM file, or the directory of all files.
+   *
+   * @param fileOrDirectory the certificate, or a directory with {@code client.pem},
+   *     {@code client.key}, {@code ca.pem} and optionally {@code crl.pem}
+   * @return this builder
+   */
   public ClientBuilder certificate(Path fileOrDirectory) {
     return set("CACHALOT_CLIENT_CERT", fileOrDirectory);
   }
 
-  /** Sets {@code CACHALOT_CLIENT_KEY}: the certificate's key. */
+  /**
+   * Sets {@code CACHALOT_CLIENT_KEY}: the certificate's key.
+   *
+   * @param file a PEM file
+   * @return this builder
+   */
   public ClientBuilder key(Path file) {
     return set("CACHALOT_CLIENT_KEY", file);
   }
 
-  /** Sets {@code CACHALOT_CLIENT_CA}: the trusted authorities. */
+  /**
+   * Sets {@code CACHALOT_CLIENT_CA}: the trusted authorities.
+   *
+   * @param file a PEM file
+   * @return this builder
+   */
   public ClientBuilder authorities(Path file) {
     return set("CACHALOT_CLIENT_CA", file);
   }
 
-  /** Sets {@code CACHALOT_CLIENT_CRL}: the authorities' revocation lists. */
+  /**
+   * Sets {@code CACHALOT_CLIENT_CRL}: the authorities' revocation lists.
+   *
+   * @param file a PEM file
+   * @return this builder
+   */
   public ClientBuilder revocationLists(Path file) {
     return set("CACHALOT_CLIENT_CRL", file);
   }
 
-  /** Sets the label of this client's locks. The default is {@code HOST:PID}. */
+  /**
+   * Sets the label of this client's locks. The default is {@code HOST:PID}.
+   *
+   * @param label what others see as the owner, of up to 64 bytes
+   * @return this builder
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public ClientBuilder owner(String label) {
     owner = Arguments.text("the owner", label, 0, 64);
     return this;
   }
 
-  /** Sets the limit of a call, not counting the wait for a lock. The default is 10 s. */
+  /**
+   * Sets the limit of a call, not counting the wait for a lock. The default is 10 s.
+   *
+   * @param limit a positive time of up to 24 hours
+   * @return this builder
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public ClientBuilder timeout(Duration limit) {
     Arguments.require(!limit.isZero(), "the timeout must not be zero");
     timeout = Arguments.upTo("the timeout", limit, Duration.ofDays(1));
     return this;
   }
 
-  /** Reads the certificate's files, and returns a client that connects at its first call. */
+  /**
+   * Reads the certificate's files, and returns a client that connects at its first call.
+   *
+   * @return a client, which the caller must close
+   * @throws IllegalArgumentException if an agent's address is malformed
+   * @throws CachalotException if a certificate's file cannot be used
+   */
   public Client connect() {
     String agents = get("CACHALOT_AGENT");
     String user = get("CACHALOT_AGENT_USER");

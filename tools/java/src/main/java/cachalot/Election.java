@@ -21,24 +21,59 @@ public final class Election {
     key = Arguments.key("election/" + Arguments.text("the name", name, 1, 1015));
   }
 
-  /** Waits until this candidate leads. Releasing the lock resigns. */
+  /**
+   * Waits until this candidate leads. Releasing the lock resigns.
+   *
+   * @param label what others see as the owner, of up to 64 bytes
+   * @return the leader's lock
+   * @throws InterruptedException if the thread is interrupted; the request is withdrawn
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public HeldLock campaign(String label) throws InterruptedException {
     return campaign(label, LockOptions.defaults());
   }
 
-  /** Like {@link #campaign(String)}, with options such as the lease. */
+  /**
+   * Like {@link #campaign(String)}, with options such as the lease.
+   *
+   * @param label what others see as the owner, of up to 64 bytes
+   * @param options how to acquire the lock
+   * @return the leader's lock
+   * @throws InterruptedException if the thread is interrupted; the request is withdrawn
+   * @throws IllegalArgumentException if an argument is invalid, or the options ask for anything but
+   *     one exclusive key
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public HeldLock campaign(String label, LockOptions options) throws InterruptedException {
     Arguments.require(options.isOneExclusiveKey(), "a leader holds one exclusive key");
     return client.acquire(key, options.owner(label));
   }
 
-  /** Publishes a value, such as the leader's address. */
+  /**
+   * Publishes a value, such as the leader's address.
+   *
+   * @param leadership the result of {@link #campaign(String)}
+   * @param value the text for observers
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws LockLostException if the lock was lost, revoked or released
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public void proclaim(HeldLock leadership, String value) {
     Arguments.require(leadership.key().equals(key), "the lock is not " + key);
     leadership.setValue(leadership.token() + " " + value, false);
   }
 
-  /** Reads who leads. */
+  /**
+   * Reads who leads.
+   *
+   * @return the leader, or nothing if there is none
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public Optional<Leader> leader() {
     LockState state = client.get(key);
     return state.holders().stream().findFirst().map(holder -> {
@@ -48,7 +83,15 @@ public final class Election {
     });
   }
 
-  /** Waits until the leader or its value differs from a result of {@link #leader}. */
+  /**
+   * Waits until the leader or its value differs from a result of {@link #leader}.
+   *
+   * @param known the leader that the caller has last seen
+   * @return the leader, or nothing if there is none
+   * @throws InterruptedException if the thread is interrupted
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   public Optional<Leader> awaitChange(Optional<Leader> known) throws InterruptedException {
     try (Watch watch = client.watch(key)) {
       Optional<Leader> leader = leader();

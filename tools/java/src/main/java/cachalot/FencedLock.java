@@ -32,6 +32,13 @@ public final class FencedLock implements Lock {
     this.options = options;
   }
 
+  /**
+   * Waits for the lock, through any outage or interrupt.
+   *
+   * @throws LockLostException if this thread has locked it before, and must stop
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   @Override
   public void lock() {
     enter(turn -> {
@@ -40,11 +47,27 @@ public final class FencedLock implements Lock {
     });
   }
 
+  /**
+   * Waits for the lock, through any outage.
+   *
+   * @throws InterruptedException if the thread is interrupted; the request is withdrawn
+   * @throws LockLostException if this thread has locked it before, and must stop
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   @Override
   public void lockInterruptibly() throws InterruptedException {
     tryLock(Time.NEVER, TimeUnit.NANOSECONDS);
   }
 
+  /**
+   * Takes the lock unless another thread or process has it.
+   *
+   * @return whether this thread now has the lock
+   * @throws LockLostException if this thread has locked it before, and must stop
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   @Override
   public boolean tryLock() {
     return enter(turn -> {
@@ -56,6 +79,18 @@ public final class FencedLock implements Lock {
     });
   }
 
+  /**
+   * Waits for the lock for a limited time. If no agent answers, it throws up to the client's
+   * timeout later; {@link Client#acquireAsync(String)} allows a strict limit.
+   *
+   * @param time the longest wait for other holders
+   * @param unit the unit of that time
+   * @return whether this thread now has the lock
+   * @throws InterruptedException if the thread is interrupted; the request is withdrawn
+   * @throws LockLostException if this thread has locked it before, and must stop
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
+   */
   @Override
   public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
     if (Thread.interrupted()) {
@@ -140,7 +175,12 @@ public final class FencedLock implements Lock {
     }
   }
 
-  /** Undoes one {@link #lock}, also if it throws {@link LockLostException}. */
+  /**
+   * Undoes one {@link #lock}, also if it throws {@link LockLostException}.
+   *
+   * @throws IllegalMonitorStateException if this thread has not locked it
+   * @throws LockLostException if the lock was lost or revoked
+   */
   @Override
   public void unlock() {
     Turn turn = ownTurn();
@@ -156,12 +196,16 @@ public final class FencedLock implements Lock {
     }
   }
 
-  /** Returns the grant of the calling thread, for its token and its loss. Do not release it. */
+  /**
+   * {@return the grant of the calling thread, for its token and its loss} Do not release it.
+   *
+   * @throws IllegalMonitorStateException if this thread has not locked it
+   */
   public HeldLock held() {
     return ownTurn().held;
   }
 
-  /** Returns whether the calling thread has the lock, and may go on. */
+  /** {@return whether the calling thread has the lock, and may go on} */
   public boolean isHeldByCurrentThread() {
     Turn turn = client.queues.own(key);
     return turn != null && isHeld(turn);
@@ -175,7 +219,12 @@ public final class FencedLock implements Lock {
     return turn;
   }
 
-  /** Throws {@link UnsupportedOperationException}. */
+  /**
+   * Refuses to create a condition.
+   *
+   * @return never
+   * @throws UnsupportedOperationException always
+   */
   @Override
   public Condition newCondition() {
     throw new UnsupportedOperationException("a distributed lock has no conditions");

@@ -67,22 +67,22 @@ public final class HeldLock implements AutoCloseable {
     };
   }
 
-  /** Returns the key; the first one, if there are several. */
+  /** {@return the key; the first one, if there are several} */
   public String key() {
     return terms.claim().text("key");
   }
 
-  /** Returns the fencing token. Send it with each write to the protected resource. */
+  /** {@return the fencing token} Send it with each write to the protected resource. */
   public long token() {
     return Long.parseLong(lease.token());
   }
 
-  /** Returns whether the application may go on. It reads the clock, and false is final. */
+  /** {@return whether the application may go on} It reads the clock, and false is final. */
   public boolean isHeld() {
     return !remaining().isZero();
   }
 
-  /** Returns for how long the lock is certainly held, or zero once the holder must stop. */
+  /** {@return for how long the lock is certainly held, or zero once the holder must stop} */
   public Duration remaining() {
     long nanos = isReleased.get() ? 0 : nanosLeft();
     return loss != null || stop.cause() != null ? Duration.ZERO : Duration.ofNanos(nanos);
@@ -103,7 +103,11 @@ public final class HeldLock implements AutoCloseable {
     return 0;
   }
 
-  /** Throws {@link LockLostException} unless {@link #isHeld}. */
+  /**
+   * Throws {@link LockLostException} unless {@link #isHeld}.
+   *
+   * @throws LockLostException if the holder must stop, or has released the lock
+   */
   public void checkHeld() {
     if (!isHeld()) {
       Reply cause = loss != null ? loss : stop.cause();
@@ -114,13 +118,17 @@ public final class HeldLock implements AutoCloseable {
   /**
    * Returns a future that completes when the holder must stop: shortly before the lock expires, on
    * a revocation, and when the client is closed. A release does not complete it. Its callbacks do
-   * not run on the thread that renews locks, so they may block.
+   * not run on the thread that renews locks, so they may block. Cancelling or completing it affects
+   * no other caller. While 256 futures of one lock are pending, further callers share one that
+   * ignores such changes.
+   *
+   * @return a future of the reason to stop
    */
   public CompletableFuture<LockLostException> lost() {
     return stop.newFuture();
   }
 
-  /** Returns the value at the grant, or the latest that this holder has set. */
+  /** {@return the value at the grant, or the latest that this holder has set} */
   public String value() {
     return value != null ? value : lease.values().stream().findFirst().orElse("");
   }
@@ -128,6 +136,13 @@ public final class HeldLock implements AutoCloseable {
   /**
    * Sets the lock's value, of up to 4096 bytes. Unless it stays, it ends when the lock has no
    * holder or waiter.
+   *
+   * @param text the new value
+   * @param stays whether the value outlasts all holders and waiters
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws LockLostException if the lock was lost, revoked or released
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
    */
   public void setValue(String text, boolean stays) {
     Fields fields =
@@ -142,6 +157,14 @@ public final class HeldLock implements AutoCloseable {
   /**
    * Stops renewing the lock, and returns a ticket for {@link Client#adopt} in another process. The
    * lock lasts for the given lease. If this fails, the lock is released.
+   *
+   * @param leaseTime the time within which the ticket must be adopted, from 100 ms to 24 hours
+   * @return the ticket, which must be kept as secret as a password
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws IllegalStateException if this is a permit, or has a minimum or maximum hold
+   * @throws LockLostException if the lock was lost, revoked or released
+   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
+   *     closed
    */
   public String detach(Duration leaseTime) {
     long ttl = Arguments.lease(leaseTime);
@@ -166,7 +189,7 @@ public final class HeldLock implements AutoCloseable {
   /**
    * Releases the lock, unless that was done before.
    *
-   * @throws LockLostException if the lock was lost or revoked before
+   * @throws LockLostException if the lock was lost or revoked
    * @throws CachalotException if no agent has confirmed the release; the client keeps trying
    */
   public void release() {
@@ -192,12 +215,23 @@ public final class HeldLock implements AutoCloseable {
     check(reply);
   }
 
-  /** Like {@link #release}, but passes the lock to the first waiter with this owner or member. */
+  /**
+   * Like {@link #release}, but passes the lock to the first waiter with this owner or member.
+   *
+   * @param heir the waiter's owner or member name, of 1 to 64 bytes
+   * @throws IllegalArgumentException if an argument is invalid
+   * @throws LockLostException if the lock was lost or revoked
+   * @throws CachalotException if no agent has confirmed the release; the client keeps trying
+   */
   public void handOver(String heir) {
     release(Arguments.text("the heir", heir, 1, 64));
   }
 
-  /** Like {@link #release}, but only logs a release that is not confirmed. */
+  /**
+   * Like {@link #release}, but only logs a release that is not confirmed.
+   *
+   * @throws LockLostException if the lock was lost or revoked
+   */
   @Override
   public void close() {
     try {

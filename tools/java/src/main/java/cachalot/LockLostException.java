@@ -14,7 +14,7 @@ public final class LockLostException extends CachalotException {
     reachedMaximumHold = cause == Reply.HELD_TOO_LONG;
   }
 
-  /** Returns whether {@link LockOptions#holdAtMost} has ended the lock. */
+  /** {@return whether {@link LockOptions#holdAtMost} has ended the lock} */
   public boolean reachedMaximumHold() {
     return reachedMaximumHold;
   }

@@ -27,34 +27,65 @@ public final class LockOptions {
     this.values = values;
   }
 
-  /** Returns the options of an exclusive lock with a lease of 30 s. */
+  /** {@return the options of an exclusive lock with a lease of 30 s} */
   public static LockOptions defaults() {
     return DEFAULTS;
   }
 
-  /** Sets how long the lock outlives a process that has stopped: 100 ms to 24 hours. */
+  /**
+   * Sets how long the lock outlives a process that has stopped: 100 ms to 24 hours.
+   *
+   * @param lease the lease, from 100 ms to 24 hours
+   * @return a changed copy
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public LockOptions lease(Duration lease) {
     return with(copy -> copy.lease = Arguments.lease(lease));
   }
 
-  /** Sets the label that others see, in place of the client's. */
+  /**
+   * Sets the label that others see, in place of the client's.
+   *
+   * @param owner a label of up to 64 bytes
+   * @return a changed copy
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public LockOptions owner(String owner) {
     return with(copy -> copy.labels.with("owner", Arguments.text("the owner", owner, 0, 64)));
   }
 
-  /** Sets the mode. */
+  /**
+   * Sets the mode.
+   *
+   * @param mode how the key is held
+   * @return a changed copy
+   */
   public LockOptions mode(Mode mode) {
     return with(copy -> copy.claim.with("mode", mode.wireName()));
   }
 
-  /** Makes the lock a semaphore with this many permits, of which the grant takes some. */
+  /**
+   * Makes the lock a semaphore with this many permits, of which the grant takes some.
+   *
+   * @param permits the semaphore's size, up to 65535
+   * @param takes from one permit to all
+   * @return a changed copy
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public LockOptions permits(int permits, int takes) {
     Arguments.require(takes >= 1 && takes <= permits && permits <= 65535,
         "a semaphore has up to 65535 permits, and a grant takes from one to all of them");
     return with(copy -> copy.claim.with("permits", permits).with("takes", takes));
   }
 
-  /** Adds a key that is granted together with the first, or not at all. */
+  /**
+   * Adds a key that is granted together with the first, or not at all.
+   *
+   * @param key the lock's key, of 1 to 1024 bytes
+   * @param mode how the key is held
+   * @return a changed copy
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public LockOptions also(String key, Mode mode) {
     List<Fields> others = values.claim.objects("also");
     Arguments.require(others.size() < 15, "a request has at most 16 keys");
@@ -63,19 +94,37 @@ public final class LockOptions {
         copy.claim.with("also", Stream.concat(others.stream(), Stream.of(added)).toList()));
   }
 
-  /** Names the locks that the caller keeps while it waits, so that a deadlock is detected. */
+  /**
+   * Names the locks that the caller keeps while it waits, so that a deadlock is detected.
+   *
+   * @param locks up to 16 locks of the same client
+   * @return a changed copy
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public LockOptions holding(HeldLock... locks) {
     Arguments.require(locks.length <= 16, "a request can name at most 16 held locks");
     return with(copy -> copy.holding = List.of(locks));
   }
 
-  /** Sets how long others must wait after a loss of the lock: at most a minute. */
+  /**
+   * Sets how long others must wait after a loss of the lock: at most a minute.
+   *
+   * @param delay from zero to a minute
+   * @return a changed copy
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public LockOptions delay(Duration delay) {
     long nanos = Arguments.upTo("the delay", delay, Duration.ofMinutes(1));
     return with(copy -> copy.labels.with("delay", Time.format(nanos)));
   }
 
-  /** Keeps others out for this long after the grant, even after a release or the process's exit. */
+  /**
+   * Keeps others out for this long after the grant, even after a release or the process's exit.
+   *
+   * @param hold from zero to 24 hours
+   * @return a changed copy
+   * @throws IllegalArgumentException if an argument is invalid
+   */
   public LockOptions holdAtLeast(Duration hold) {
     return with(copy -> copy.hold = Arguments.upTo("the minimum hold", hold, Duration.ofDays(1)));
   }
@@ -83,6 +132,10 @@ public final class LockOptions {
   /**
    * Ends the lock this long after its grant, even if its holder hangs. The holder is told to stop
    * shortly before, as for any expiry. A longer lease is shortened to this time.
+   *
+   * @param hold a positive time that is not below the minimum hold
+   * @return a changed copy
+   * @throws IllegalArgumentException if an argument is invalid
    */
   public LockOptions holdAtMost(Duration hold) {
     return with(copy -> copy.maxHold = Arguments.maxHold(hold));

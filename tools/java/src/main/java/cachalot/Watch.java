@@ -31,12 +31,25 @@ public final class Watch implements AutoCloseable {
     cursor = client.read(subject, "events", query).text("cursor");
   }
 
-  /** Waits for the next event. */
+  /**
+   * Waits for the next event.
+   *
+   * @return the event
+   * @throws InterruptedException if the thread is interrupted
+   * @throws CachalotException if the watch is refused or closed, or the client is closed
+   */
   public Event next() throws InterruptedException {
     return next(Duration.ofNanos(Time.NEVER)).orElseThrow();
   }
 
-  /** Waits for the next event for a limited time. */
+  /**
+   * Waits for the next event for a limited time.
+   *
+   * @param wait the longest wait; zero or less does not wait
+   * @return the event, or nothing if there was none in time
+   * @throws InterruptedException if the thread is interrupted
+   * @throws CachalotException if the watch is refused or closed, or the client is closed
+   */
   public Optional<Event> next(Duration wait) throws InterruptedException {
     long end = Clock.SYSTEM.now() + Arguments.wait(wait);
     while (events.isEmpty()) {
