@@ -1,5 +1,6 @@
 package cachalot;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -16,6 +17,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -58,6 +60,9 @@ final class GuestTest {
   @Test
   void pollingForTheLossTakesBoundedMemory() throws Exception {
     HeldLock lock = cluster.connect().acquire("k");
+    CompletableFuture<?> polled = lock.lost();
+    assertThrows(TimeoutException.class, () -> polled.get(1, TimeUnit.NANOSECONDS));
+    assertEquals(0, polled.getNumberOfDependents());
     assertTrue(Stream.generate(lock::lost).limit(2000).distinct().count() < 1000);
     assertOthersCannotChangeTheLoss(lock);
   }
