@@ -26,7 +26,7 @@ pack() (
   jar --create --date=2023-11-14T22:13:20Z --file "$output/$2" "${@:3}" "${files[@]}"
 )
 
-javadoc --release 17 -Xdoclint:all,-missing -Werror -quiet -notimestamp -windowtitle Cachalot \
+javadoc --release 17 -Xdoclint:all -Werror -quiet -notimestamp -windowtitle Cachalot \
   -sourcepath sources -d javadoc cachalot
 mv module-info.java sources
 find sources -name '*.java' -exec javac --release 17 -Xlint:all -Werror -g -d classes {} +
