@@ -93,6 +93,9 @@ timeout 120 node cost_test.mjs
 echo "== virtual time"
 timeout 120 node virtual_test.mjs
 
+echo "== test double"
+timeout 120 node double_test.mjs
+
 echo "== withLock"
 CACHALOT_AGENT=$sockets/agent.sock timeout 120 node with_lock_test.mjs
 

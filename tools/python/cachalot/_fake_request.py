@@ -35,7 +35,7 @@ _SIZES = {
 
 class Refusal(Exception):
     def __init__(self, outcome: str, text: str, **fields: object) -> None:
-        body = {"outcome": outcome, "effect": "refused", "text": text, **fields}
+        body: dict[str, object] = {"outcome": outcome, "effect": "refused", "text": text, **fields}
         self.reply = Reply(400 if outcome == "invalid" else 409, body)
 
 

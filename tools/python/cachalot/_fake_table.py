@@ -177,5 +177,6 @@ class Table:
             while lock.queue and self._is_next(lock.queue[0]):
                 pending += lock.queue[0].demands
                 self._grant(lock.queue[0])
-            if not lock.is_in_use and self.locks.pop(lock.key, None) and lock.value:
+            unused = None if lock.is_in_use else self.locks.pop(lock.key, None)
+            if unused is not None and lock.value:
                 self.record("value-set", lock.key)
