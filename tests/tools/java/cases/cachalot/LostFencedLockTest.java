@@ -42,6 +42,13 @@ final class LostFencedLockTest {
   }
 
   @Test
+  void aDelayKeepsOutAnotherClientOfTheTestCluster() {
+    client.lock("k", LockOptions.defaults().delay(Duration.ofMinutes(1))).lock();
+    cluster.lose("k");
+    assertFalse(cluster.connect().lock("k").tryLock());
+  }
+
+  @Test
   void theThreadLocksAgainAfterGuardedUnlocks() {
     for (int depth = 1; depth <= 3; depth++) {
       for (int i = 0; i < depth; i++) {

@@ -170,7 +170,7 @@ public final class ClientBuilder {
     return get(variable) == null ? null : Path.of(get(variable));
   }
 
-  private static String defaultOwner() {
+  static String defaultOwner() {
     String host;
     try {
       // InetAddress.getLocalHost() would wait for the name server.

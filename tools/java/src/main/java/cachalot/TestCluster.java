@@ -20,8 +20,10 @@ public final class TestCluster implements AutoCloseable {
    *
    * @return a new client, which is closed with this cluster
    */
-  public Client connect() {
-    Client client = new ClientBuilder(Map.of()).connect(List.of(agent));
+  public synchronized Client connect() {
+    // Processes have different owners, and a delay spares only the owner that has lost the lock.
+    String owner = ClientBuilder.defaultOwner() + (clients.isEmpty() ? "" : clients.size());
+    Client client = new ClientBuilder(Map.of()).owner(owner).connect(List.of(agent));
     clients.add(client);
     return client;
   }
