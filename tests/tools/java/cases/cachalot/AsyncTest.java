@@ -91,6 +91,20 @@ final class AsyncTest {
   }
 
   @Test
+  void aCancelledRequestLeavesItsQueueWhileACallbackBlocks() throws Exception {
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    try (HeldLock lock = client.acquire("blocked")) {
+      CompletableFuture<HeldLock> future = client.acquireAsync(lock.key());
+      future.whenComplete((result, failure) -> gate.join());
+      Task.awaitWaiters(client, lock.key(), 1);
+      Task.start(() -> future.cancel(false));
+      Task.awaitWaiters(client, lock.key(), 0);
+    } finally {
+      gate.complete(null);
+    }
+  }
+
+  @Test
   void aLateCancellationLeavesTheLockHeld() throws Exception {
     CompletableFuture<HeldLock> future = client.acquireAsync("late");
     try (HeldLock lock = future.get()) {

@@ -85,23 +85,14 @@ final class Attempt {
 
   /** Like {@link #join}, without waiting. Whoever else completes the future withdraws it. */
   <T> CompletableFuture<T> toFuture(BiFunction<Attempt, Reply, T> convert) {
-    CompletableFuture<T> future = new PassiveFuture<>();
-    T granted = convert.apply(this, Reply.OK);
-    Runnable withdrawUnlessGranted = () -> {
-      if (future.isCompletedExceptionally() || future.getNow(null) != granted) {
-        withdraw();
-      }
-    };
-    future.whenComplete((result, failure) -> withdrawUnlessGranted.run());
+    RequestFuture<T> future = new RequestFuture<>(this::withdraw);
     client.loop.helpers.reserve();
     client.loop.call(this::send, reply -> client.loop.helpers.execute(() -> {
       try {
-        future.complete(reply.isOk() ? granted : convert.apply(this, reply));
+        future.deliver(convert.apply(this, reply));
       } catch (CachalotException e) {
-        future.completeExceptionally(e);
+        future.fail(e);
       }
-      // After a cancellation, a callback of the application may block ahead of the one above.
-      withdrawUnlessGranted.run();
     }));
     return future;
   }
