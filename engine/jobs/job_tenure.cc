@@ -158,10 +158,11 @@ void JobTenure::FollowPredecessor(const Context& context) {
   if (!former.has_value()) return;
   std::optional<absl::Time> next = former->next_tick;
   if (plan_.is_of_other_schedule()) {
-    if (!plan_.Identify(former->schedule, former->note) && next.has_value() &&
-        *next > inherited_record_ && *next <= now.wall &&
-        *next < plan_.next()) {
-      status_.Drop({*next, *next, 1}, JobDrop::kChanged, port);
+    if (!plan_.Identify(former->schedule, former->note) && next.has_value()) {
+      plan_.ContinueAt(*next - job.delay());
+      if (*next > inherited_record_ && *next <= now.wall &&
+          *next < plan_.next())
+        status_.Drop({*next, *next, 1}, JobDrop::kChanged, port);
     }
     if (state_ == State::kConfirming) Enter(State::kIdle);
     return Describe(context);

@@ -98,6 +98,14 @@ bool TickPlan::Identify(absl::string_view schedule,
           adopt(absl::FixedTimeZone(note->utc_offset), note->fingerprint));
 }
 
+void TickPlan::ContinueAt(absl::Time next) {
+  if (eras_.empty() || next > eras_.front().until || next <= last_ ||
+      schedule_.UpTo(next) != next)
+    return;
+  eras_.front().schedule = schedule_;
+  MoveTo(next - absl::Nanoseconds(1));
+}
+
 std::optional<absl::Time> TickPlan::FindRestart(absl::Time now) const {
   if (last_ > now + kLeadMax) return now;
   if (!eras_.empty()) {

@@ -33,6 +33,9 @@ class TickPlan {
   // to be that of the record.
   bool Identify(absl::string_view schedule,
                 const std::optional<ScheduleNote>& note);
+  // The former runner has reported this next tick, perhaps after a reload of
+  // its own. If this schedule has that tick too, its ticks count from there.
+  void ContinueAt(absl::Time next);
 
   // The time from which ticks count, if the record is missing, too far ahead or
   // of another schedule. It must be recorded before any tick.

@@ -551,6 +551,18 @@ TEST_F(SchedulerTest, AnEditOfZoneSpreadAndScheduleAccountsForEachTick) {
   EXPECT_EQ(Status().dropped, 2U);
 }
 
+TEST_F(SchedulerTest, ASharedTickSurvivesAReloadAndThenAChangeOfRunner) {
+  const JobPolicy policy = {.spread = absl::Hours(1)};
+  Host& host = Add(policy, "@hourly");
+  RunUntil(3601);
+  host.scheduler.Configure(TimeAt(host), {Job(policy, "0,30 * * * *")});
+  RunUntil(3602);
+  Stop(host);
+  Add(policy, "0,30 * * * *");
+  RunUntil(3620 + absl::ToDoubleSeconds(Job(policy).delay()));
+  EXPECT_THAT(Attempts(), Are("3600/1 host2"));
+}
+
 TEST_F(SchedulerTest, TheDueTickOfAnUnknownScheduleIsReported) {
   const absl::TimeZone zone = absl::FixedTimeZone(1800);
   Stop(AddHost({{"job", CronSchedule::Parse("* * * * *", zone).value()}}));
