@@ -62,6 +62,10 @@ int JobSupervisor::Run() {
                                          .signal_fd = signal_fd_.get(),
                                          .secret = is_crontab() ? 0 : secret_,
                                          .cgroup = JobCgroup::FindDelegated()});
+  // The thread starts before the first fork, because a sanitizer's allocator
+  // stays locked in a child if another thread was using it.
+  streams_->Post([] {});
+  streams_->Flush(kExitPatience);
   Configure();
   while (true) {
     ReadSignals();
