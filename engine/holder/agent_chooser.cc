@@ -24,6 +24,11 @@ constexpr absl::Duration kDialPause = absl::Milliseconds(50);
 constexpr absl::Duration kUnreadyInterval = absl::Milliseconds(100);
 constexpr char kLacksTheLock[] = "the agent does not have the lock";
 
+std::pair<size_t, std::string> EntryOf(const AgentChooser::Link& link) {
+  return {link.agent,
+          link.greeting.has_value() ? link.greeting->member_name : ""};
+}
+
 }  // namespace
 
 const AgentChooser::Link* AgentChooser::Find(LinkId id) const {
@@ -115,7 +120,7 @@ std::string AgentChooser::FindObjection(FastInstant now, const Link& link,
   // would ignore the lock's release, too.
   const bool may_have_locks = needs.has_grants || now < unpinned_leases_end_;
   if (may_have_locks && !pin_.is_known() && last_member_ != NodeId() &&
-      last_member_ != link.member()) {
+      last_member_ != link.member() && last_entry_ != EntryOf(link)) {
     return "the cluster of this client's locks is not known yet";
   }
   if (needs.has_grants && link.limits.ignores_first_caller &&
@@ -172,6 +177,7 @@ void AgentChooser::OnGreeting(FastInstant now, LinkId id,
 
 void AgentChooser::Activate(Link& link, HolderOutput& out) {
   active_ = link.id;
+  last_entry_ = EntryOf(link);
   last_member_ = link.member();
   link.must_stay_open = link.facts.is_local && link.limits.frees_locks_at_close;
   if (!first_caller_.has_value()) {

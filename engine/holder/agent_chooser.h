@@ -141,6 +141,9 @@ class AgentChooser {
   LinkId active_;
   NodeId last_member_;          // of `active_`, also after its end
   std::vector<NodeId> passed_;  // members that lack the lock that is sought
+  // The list entry and name of `last_member_`. A restart without state changes
+  // only its id.
+  std::pair<size_t, std::string> last_entry_;
   ClusterPin pin_;
   // When the first leases end that were granted before the cluster was known.
   FastInstant unpinned_leases_end_;

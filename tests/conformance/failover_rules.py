@@ -365,6 +365,16 @@ def a_release_does_not_move_before_its_cluster_is_known(world):
 
 
 @core_rule("3.4")
+def a_member_that_restarts_before_it_names_its_cluster_gets_the_release(world):
+    for name, outcome in (world.agents[0].hello["name"], "ok"), ("stranger", "unknown"):
+        world.start(agents=2)
+        hold_before_the_cluster_is_known(world)
+        world.agents[0].hello |= {"cluster": "1" * 32, "ready": True, "id": "9" * 32, "name": name}
+        world.cut(0)
+        world.finish(world.call("release", "k"), outcome)
+
+
+@core_rule("3.4")
 def an_agent_that_is_not_used_does_not_choose_the_cluster(world):
     world.agents[0].hello |= {"cluster": "", "ready": False}
     world.agents[1].hello |= {"cluster": OTHER_CLUSTER, "ready": False}

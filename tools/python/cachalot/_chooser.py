@@ -118,6 +118,7 @@ class Chooser:
         self._on_change = on_change
         self._pin = _ClusterPin()
         self._last_member = ""
+        self._last_entry: Optional[tuple[int, str]] = None
         # A local agent of 0.9.1 frees the locks of a connection that is closed.
         self._retired: set[Link] = set()
         self._problems = [""] * len(names)
@@ -234,7 +235,9 @@ class Chooser:
             if self.needs.secret and link.peer.is_old:
                 return "it cannot take over the locks of a later release; upgrade it"
             # An agent has granted a lock before it named its cluster.
-            is_unknown = not self._pin.cluster and hello["id"] != self._last_member
+            entry = link.agent, hello["name"]
+            is_granter = hello["id"] == self._last_member or entry == self._last_entry
+            is_unknown = not self._pin.cluster and not is_granter
             may_be_held = self._timers.now < self.needs.first_leases_end
             if is_unknown and (may_be_held or self.needs.span != NEVER):
                 return "the cluster of this client's locks is not known yet"
@@ -273,6 +276,7 @@ class Chooser:
         self._pin.note(link.agent, link.hello, is_used=True)
         former, self.active = self.active, link
         self._last_member = link.hello["id"]
+        self._last_entry = link.agent, link.hello["name"]
         if former is not None and former.peer.is_old and former.peer.is_local:
             self._retired.add(former)
         self._dismiss_others()

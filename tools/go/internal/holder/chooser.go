@@ -116,7 +116,8 @@ type Chooser struct {
 	Links []*Link
 
 	active    *Link
-	member    string // of active, also after its end
+	member    string    // of active, also after its end
+	entry     listEntry // the same
 	needs     needs
 	names     []string
 	timers    *Timers
@@ -284,6 +285,16 @@ func (c *Chooser) greet(link *Link) {
 	link.ask("hello", &wire.Body{}, func(reply *wire.Reply) { c.onHello(link, reply) })
 }
 
+// A listEntry identifies a member across a restart without state, which changes its id.
+type listEntry struct {
+	agent int
+	name  string
+}
+
+func (c *Chooser) isLastMember(link *Link, hello *wire.Reply) bool {
+	return hello.ID == c.member || c.entry == listEntry{link.Agent, hello.MemberName}
+}
+
 func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
 	switch {
 	case !hello.IsOK():
@@ -293,7 +304,7 @@ func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
 		return "the locks of this client cannot move until all voters are upgraded"
 	case len(c.needs.secret) > 0 && link.peer.IsOld:
 		return "it cannot take over the locks of a later release; upgrade it"
-	case c.pin.cluster == "" && hello.ID != c.member && (c.needs.span != Never || c.timers.Now < c.needs.firstLeasesEnd):
+	case c.pin.cluster == "" && !c.isLastMember(link, hello) && (c.needs.span != Never || c.timers.Now < c.needs.firstLeasesEnd):
 		// An agent has granted a lock before it named its cluster.
 		return "the cluster of this client's locks is not known yet"
 	}
@@ -341,6 +352,7 @@ func (c *Chooser) activate(link *Link) {
 		former.isRetired = former.peer.IsOld && former.peer.IsLocal
 	}
 	c.active, c.member = link, link.hello.ID
+	c.entry = listEntry{link.Agent, link.hello.MemberName}
 	c.dismiss(c.isCandidate)
 	c.nextAgent = (link.Agent + 1) % len(c.names)
 	c.failures, c.abandoned, c.dialAt = 0, 0, c.timers.Now

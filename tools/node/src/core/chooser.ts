@@ -153,7 +153,7 @@ export class Chooser {
     if (hello.ready) link.unreadySince = Infinity;
     const isUsed = link === active || this.silentAt <= now
       || (this.failingAt <= now && hello.ready && hello.id !== active?.hello?.id);
-    if (isUsed) cluster.use(hello);
+    if (isUsed) cluster.use(link.agent, hello);
     cluster.note(link.agent, hello);
     if (!isUsed) return this.closed(link);
     this.roundTripMs = Math.min(now - link.greetedAt, 500);

@@ -1,5 +1,10 @@
 import { type Hello, PROMISE_MAX_MS } from "./protocol.js";
 
+/** An entry of the list is known by name, because a member without state gets a new id. */
+function entryOf(agent: number, hello: Hello): string {
+  return `${agent} ${hello.name}`;
+}
+
 /** Decides which agents can serve this client's locks (contract, rules 3.1 and 3.4). */
 export class Cluster {
   unreachableSince = Infinity;
@@ -8,6 +13,7 @@ export class Cluster {
   /** Until then, a lock may await its release. */
   firstLeasesEnd = 0;
   private member?: string;
+  private entry?: string;
   private name?: string;
   private id = "";
   private readonly entries = new Set<string>();
@@ -19,13 +25,14 @@ export class Cluster {
     }
     if (hello.id !== this.member) {
       if (this.pinned.size > 0) return "a lock of this client cannot move to another agent";
-      if (!this.id && (isHolding || now < this.firstLeasesEnd)) {
+      const hasRestarted = entryOf(agent, hello) === this.entry;
+      if (!this.id && !hasRestarted && (isHolding || now < this.firstLeasesEnd)) {
         return "the cluster of this client's locks is not known yet";
       }
     }
     // A recovery changes the cluster's id.
     const isOurs = !this.id || hello.cluster === this.id
-      || this.entries.has(`${agent} ${hello.name}`)
+      || this.entries.has(entryOf(agent, hello))
       || now >= this.unreachableSince + PROMISE_MAX_MS;
     if (isOurs) return undefined;
     if (!hello.cluster) return "the agent has not joined the cluster";
@@ -33,14 +40,14 @@ export class Cluster {
   }
 
   /** Only the member in use decides the cluster, because only it grants locks. */
-  use(hello: Hello): void {
+  use(agent: number, hello: Hello): void {
+    this.entry = entryOf(agent, hello);
     this.member = hello.id;
     this.name = hello.cluster_name;
     this.id = hello.cluster || this.id;
   }
 
-  /** Remembers an entry of the list by name, because a member without state gets a new id. */
   note(agent: number, hello: Hello): void {
-    if (this.id && hello.cluster === this.id) this.entries.add(`${agent} ${hello.name}`);
+    if (this.id && hello.cluster === this.id) this.entries.add(entryOf(agent, hello));
   }
 }

@@ -21,6 +21,7 @@ final class Membership {
   private Fields first;
   private String cluster = "";
   private String member;
+  private Entry entry;
 
   Membership(Core core) {
     this.core = core;
@@ -31,6 +32,7 @@ final class Membership {
     first = former.first;
     cluster = former.cluster;
     member = former.member;
+    entry = former.entry;
     pinnedUntil = former.pinnedUntil;
     for (Lease lease : former.pinned) {
       pinnedUntil = Math.max(pinnedUntil, lease.promise().deadline());
@@ -54,10 +56,16 @@ final class Membership {
         && core.now - outageSince < Time.MINUTE) {
       return agent + " belongs to another cluster, with the id " + named;
     }
-    if (!link.hello.text("id").equals(member) && isPinned()) {
+    if (!link.hello.text("id").equals(member) && isPinned() && !inheritsLocks(link)) {
       return agent + " is not the member that has granted this client's locks";
     }
     return null;
+  }
+
+  /** The member has restarted under a new id, which only portable locks outlive. */
+  private boolean inheritsLocks(Link link) {
+    return new Entry(link).equals(entry)
+        && pinned.stream().noneMatch(lease -> !lease.isPortable && lease.mayBeHeld());
   }
 
   boolean isPinned() {
@@ -70,6 +78,7 @@ final class Membership {
       first = link.hello;
     }
     member = link.hello.text("id");
+    entry = new Entry(link);
     if (!link.hello.text("cluster").isEmpty()) {
       cluster = link.hello.text("cluster");
       trusted.add(new Entry(link));
