@@ -41,6 +41,25 @@ void MoveCustody(Custody& lock, Custody::Place place, Shares& shares) {
   shares[ResourceOfGrant(lock)].Take(lock.terms.client.caller, lock.terms.keys);
 }
 
+NotifyHolder ExpiryOf(const Custody& custody) {
+  return {.reason = custody.revocation == LossReason::kRevoked
+                        ? LossReason::kRevoked
+                        : LossReason::kExpired,
+          .text = custody.revocation_text};
+}
+
+// The lock table does not say why a grant has gone. As at the node, a grant
+// that had ended by then has not moved, although SettleEndedLeases() may not
+// have reached it. `lease` is null unless the grant is attached.
+NotifyHolder ExplainDeparture(FastInstant now, const Custody& lock,
+                              const AgentLease* lease) {
+  if (lease != nullptr && lease->fate.has_value()) return *lease->fate;
+  const bool has_expired =
+      lock.lease_end <= now && (lease == nullptr || lease->lease_end <= now);
+  return has_expired ? ExpiryOf(lock)
+                     : NotifyHolder{.reason = LossReason::kMoved};
+}
+
 }  // namespace
 
 // --- Renewals ----------------------------------------------------------------
@@ -173,7 +192,11 @@ void Custodian::OnLeftLease(const Now& now, const NotifyHolder& notice) {
   if (lease != nullptr && lease->page != RequestId())
     lease->departed.insert(notice.token);
   Custody* const lock = grants_.Find(notice.token);
-  if (lock != nullptr && !lock->is_at_node()) Learn(now, *lock, notice);
+  if (lock == nullptr || lock->is_at_node()) return;
+  Learn(now, *lock,
+        notice.reason == LossReason::kMoved
+            ? ExplainDeparture(now.fast, *lock, leases_.Of(*lock))
+            : notice);
 }
 
 void Custodian::EndLease(Custody& anchor, std::optional<NotifyHolder> fate) {
@@ -207,11 +230,7 @@ void Custodian::SettleEndedLeases(const Now& now) {
   for (room = options_.limits.grants_per_turn; room > 0; --room) {
     Custody* const custody = grants_.TakeExpired(now.fast);
     if (custody == nullptr) break;
-    const NotifyHolder expiry = {
-        .reason = custody->revocation == LossReason::kRevoked
-                      ? LossReason::kRevoked
-                      : LossReason::kExpired,
-        .text = custody->revocation_text};
+    const NotifyHolder expiry = ExpiryOf(*custody);
     custody->is_at_node() ? EndLease(*custody, expiry)
                           : Learn(now, *custody, expiry);
   }
@@ -323,7 +342,7 @@ void Custodian::OnTakenBack(const Now& now, RequestId request, const Call& call,
   if (client != nullptr && !client->is_attached())
     clients_.SweepAt(*client, is_back ? now.slow : now.slow + kTakeBackPause);
   if (answer.outcome == Outcome::kNotHeld && !lock->is_revoked())
-    Learn(now, *lock, {.reason = LossReason::kMoved});
+    Learn(now, *lock, ExplainDeparture(now.fast, *lock, leases_.Of(*lock)));
 }
 
 void Custodian::ResumeDeferred(const Now& now, RequestId request,

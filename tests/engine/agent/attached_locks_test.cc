@@ -64,6 +64,14 @@ class AttachedLocksTest : public CustodianTest {
     return Send(kOther,
                 {.operation = kSetValue, .lock = {"key"}, .token = kLock});
   }
+  // The table's notice is the first event after `stall`.
+  void DepartAfter(absl::Duration stall) {
+    now_ = {.slow = now_.slow + stall, .fast = now_.fast + stall};
+    custodian_.OnNotice(
+        now_,
+        {.token = kLock, .reason = LossReason::kMoved, .anchor = kAnchor});
+    Pass();
+  }
 
   uint64_t renewals_ = 0;
 };
@@ -136,6 +144,23 @@ TEST_F(AttachedLocksTest, LocksExpireWithTheLeaseAlthoughTheAnchorLasts) {
   Pass();
   EXPECT_EQ(custodian_.locks_lost(), 1);
   EXPECT_EQ(custodian_.changes().back().key, "key");
+}
+
+TEST_F(AttachedLocksTest, ALockHasExpiredIfTheTableSaysSoBeforeTheTimer) {
+  Share();
+  DepartAfter(kLease);
+  EXPECT_EQ(custodian_.locks_lost(), 1);
+  EXPECT_EQ(custodian_.changes().back().reason, LossReason::kExpired);
+}
+
+TEST_F(AttachedLocksTest, ALockThatLeavesAValidLeaseHasMoved) {
+  Share();
+  Pass(kLease / 2);
+  RenewShared({});
+  Report({.is_renewed = true, .size = 1});
+  DepartAfter(kLease / 2);
+  EXPECT_EQ(custodian_.locks_lost(), 0);
+  EXPECT_EQ(custodian_.changes().back().reason, LossReason::kMoved);
 }
 
 TEST_F(AttachedLocksTest, AnOldLeaderIsAskedAgainAtTheNextRenewal) {
