@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "room", "room_group")
+load("//tools/build:room.bzl", "room")
 
 room(
     name = "api",
@@ -30,5 +30,3 @@ room(
         "//engine/wire",
     ],
 )
-
-room_group(name = "group")

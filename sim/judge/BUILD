@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "room", "room_group")
+load("//tools/build:room.bzl", "room")
 
 room(
     name = "judge",
@@ -18,5 +18,3 @@ room(
         "//sim/world:describe",
     ],
 )
-
-room_group(name = "group")

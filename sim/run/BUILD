@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "room", "room_group")
+load("//tools/build:room.bzl", "room")
 
 room(
     name = "run",
@@ -24,5 +24,3 @@ room(
         "//sim/world:describe",
     ],
 )
-
-room_group(name = "group")

@@ -4,10 +4,7 @@ load(":precompiled.bzl", "precompiled_header")
 
 package(default_visibility = ["//:__subpackages__"])
 
-exports_files([
-    "check_names.sh",
-    "join_sources.sh",
-])
+exports_files(["join_sources.sh"])
 
 # --config=clang: every source is a translation unit of its own.
 config_setting(

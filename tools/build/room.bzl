@@ -1,7 +1,6 @@
 """A folder as one library that is compiled in one or a few translation units."""
 
 load("//tests/lint:tidy.bzl", "new_files", "tidy_test")
-load(":groups.bzl", "GROUPS", "group_of")
 
 # Every room may use these. //tests/purity limits them for engine/ and sim/.
 ABSEIL = ["@com_google_absl//absl/" + name for name in [
@@ -97,15 +96,15 @@ def _headers_or_inlining():
         "//conditions:default": ["$(PRECOMPILED)"],
     })
 
-def _join(name, srcs, check = None):
-    """Generates one file of the sources, if they pass the script `check`, and returns its name."""
+def _join(name, srcs):
+    """Generates one file of the sources, and returns its name."""
     native.genrule(
         name = name,
         srcs = srcs,
         outs = [name + ".cc"],
-        cmd = ("$(location %s) $(SRCS) && " % check if check else "") + "$(location //tools/build:join_sources.sh) $@ $(SRCS)",
+        cmd = "$(location //tools/build:join_sources.sh) $@ $(SRCS)",
         tags = ["manual"],
-        tools = ["//tools/build:join_sources.sh"] + ([check] if check else []),
+        tools = ["//tools/build:join_sources.sh"],
         visibility = ["//visibility:private"],
     )
     return name + ".cc"
@@ -149,25 +148,6 @@ def _precompiled():
     package = native.package_name()
     return "//tools/build:%s_headers" % ("test" if package.startswith("tests") else "hot" if package in _HOT else "common")
 
-def room_group(name):
-    """The library with the code of this package's group of rooms (groups.bzl).
-
-    Args:
-      name: must be "group".
-    """
-    rooms = GROUPS[native.package_name()]
-    srcs = ["//%s:%s_srcs" % (room, room.rpartition("/")[2]) for room in rooms]
-    native.cc_library(
-        name = name,
-        srcs = [_join(name + "_unit", srcs, check = "//tools/build:check_names.sh")],
-        copts = _optimization(native.package_name() in _HOT) + ["$(PRECOMPILED)"],
-        linkstatic = True,
-        tags = ["manual"],
-        toolchains = [_precompiled()],
-        visibility = ["//%s:__pkg__" % room for room in rooms],
-        deps = [_precompiled()] + ["//%s:headers" % room for room in rooms],
-    )
-
 def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = False, deps = [], copts = [], linkopts = [], **kwargs):
     """A cc_library whose sources are compiled together, and the test that lints its new files.
 
@@ -189,7 +169,6 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
         hdrs = native.glob(["*.h"], exclude = exclude)
 
     package = native.package_name()
-    group = group_of(package) if name == package.rpartition("/")[2] else None
 
     # For the public headers and for mutants, which are copies of these files.
     native.exports_files(native.glob(["*.cc", "*.h"]))
@@ -198,7 +177,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
             name = name + suffix,
             srcs = files,
             tags = ["manual"],
-            visibility = ["//tests:__subpackages__"] + (["//%s:__pkg__" % group] if group else []),
+            visibility = ["//tests:__subpackages__"],
         )
     top = native.package_name().partition("/")[0]
     kwargs.setdefault("visibility", ["//%s:__subpackages__" % user for user in _USERS[top]])
@@ -207,22 +186,6 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
         "//tools/build:separate_sources": srcs,
         "//conditions:default": [] if is_part else _joined(name, srcs, units),
     }
-    code = []
-    if group:
-        native.cc_library(
-            name = "headers",
-            hdrs = hdrs,
-            tags = ["manual"],
-            visibility = ["//%s:__pkg__" % user for user in depset(GROUPS[group] + [group]).to_list()],
-            deps = ABSEIL + [dep + ":headers" if group_of(dep[2:]) == group else dep for dep in deps],
-        )
-        sources["//tools/build:fastbuild"] = []
-        sources["//tools/build:separate_fastbuild"] = srcs
-        code = select({
-            "//tools/build:fastbuild": ["//%s:group" % group],
-            "//tools/build:separate_fastbuild": [],
-            "//conditions:default": [],
-        })
     native.cc_library(
         name = name,
         srcs = select(sources),
@@ -231,7 +194,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
         linkopts = _in_opt(["-fno-lto"]) + linkopts,
         linkstatic = True,
         toolchains = [_precompiled()],
-        deps = ABSEIL + [_precompiled()] + deps + code,
+        deps = ABSEIL + [_precompiled()] + deps,
         **kwargs
     )
     if not is_part:

@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "room", "room_group")
+load("//tools/build:room.bzl", "room")
 
 room(
     name = "cachalot_main",
@@ -20,5 +20,3 @@ room(
         "@cli11//:cli11",
     ],
 )
-
-room_group(name = "group")
