@@ -116,8 +116,8 @@ type Chooser struct {
 	Links []*Link
 
 	active    *Link
-	member    string    // of active, also after its end
-	entry     listEntry // the same
+	member    string // of active, also after its end
+	entry     string // its memberAt
 	needs     needs
 	names     []string
 	timers    *Timers
@@ -285,14 +285,9 @@ func (c *Chooser) greet(link *Link) {
 	link.ask("hello", &wire.Body{}, func(reply *wire.Reply) { c.onHello(link, reply) })
 }
 
-// A listEntry identifies a member across a restart without state, which changes its id.
-type listEntry struct {
-	agent int
-	name  string
-}
-
+// A restart without state changes the id of a member, but not its entry.
 func (c *Chooser) isLastMember(link *Link, hello *wire.Reply) bool {
-	return hello.ID == c.member || c.entry == listEntry{link.Agent, hello.MemberName}
+	return hello.ID == c.member || c.entry == memberAt(link.Agent, hello)
 }
 
 func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
@@ -352,7 +347,7 @@ func (c *Chooser) activate(link *Link) {
 		former.isRetired = former.peer.IsOld && former.peer.IsLocal
 	}
 	c.active, c.member = link, link.hello.ID
-	c.entry = listEntry{link.Agent, link.hello.MemberName}
+	c.entry = memberAt(link.Agent, link.hello)
 	c.dismiss(c.isCandidate)
 	c.nextAgent = (link.Agent + 1) % len(c.names)
 	c.failures, c.abandoned, c.dialAt = 0, 0, c.timers.Now
