@@ -148,6 +148,7 @@ sh_test(
         "//tools:ARCHITECTURE.md",
         "//tools:BUILD",
         "//tools:install",
+        "//tools/benchmark:README.md",
         "//tools/docs",
         "//tools/install/debian:cachalot-crontab.service",
         "//tools/install/debian:cachalot.service",

@@ -50,7 +50,8 @@ NOT_RUN = [
     ("kubernetes", "docker push", "docker"),
     ("kubernetes", "kubectl apply", "kubectl"),
     ("kubernetes", "cert client", "kubectl"),
-    ("performance", "//tools:bench -- --peer", "tools/bazel"),
+    ("performance", "//tools:bench", "tools/bazel"),
+    ("README", "//tools:bench -- --peer", "tools/bazel"),
     ("ARCHITECTURE", "//tools:explore", "tools/bazel"),
 ]
 

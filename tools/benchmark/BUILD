@@ -2,6 +2,8 @@ load("//tools/build:room.bzl", "room")
 
 # The workloads and the command line of //tools:bench.
 
+exports_files(["README.md"])
+
 room(
     name = "benchmark",
     exclude = ["bench.cc"],
