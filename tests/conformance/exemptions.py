@@ -56,7 +56,7 @@ EXEMPTIONS = [Exemption(*each) for each in [
 
     # Choices that the contract leaves. The other clients are held to the one that they have made.
     ("early", {CPP, COMMANDS, PYTHON}, CONTRACT,
-     "Tell the application to stop by the deadline, and at most a tenth of the promise"),
+     "Tell the application to stop by the deadline, and at most a tenth of the confirmation"),
     ("last-write", {CPP, COMMANDS, PYTHON, GO}, MANUAL,
      "Only Node.js and Java accept a holder's write after the close."),
     ("renews-by-promise", {CPP}, MANUAL,
