@@ -18,7 +18,7 @@ const urlSafe = (base64) => base64.replaceAll("+", "-").replaceAll("/", "_").rep
 const encode = (text) => urlSafe(btoa(String.fromCharCode(...new TextEncoder().encode(text))));
 const link = (item) =>
   ({text: item.key, href: `#${item.key_base64 ? urlSafe(item.key_base64) : encode(item.key)}`});
-const who = (member, owner) => owner ? `${member} for ${owner}` : member;
+const who = (member, owner) => owner && owner !== member ? `${member} for ${owner}` : member;
 const mode = (item) => item.permits ? `${item.takes} of ${item.permits} permits` : item.mode;
 
 function remark(item) {
