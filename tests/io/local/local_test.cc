@@ -630,9 +630,11 @@ TEST(LocalServerTest, ADeadAgentsFileIsReplaced) {
 TEST(LocalServerTest, AnAgentRemovesItsOwnFileOnly) {
   const std::string path = NewPath();
   std::unique_ptr<Coordinator> first = Coordinator::Create(Agent(path)).value();
-  ASSERT_EQ(unlink(path.c_str()), 0);
+  // In one step, because an agent restores a socket that was removed.
+  const std::string other = NewPath();
   const std::unique_ptr<Coordinator> second =
-      Coordinator::Create(Agent(path)).value();
+      Coordinator::Create(Agent(other)).value();
+  ASSERT_EQ(rename(other.c_str(), path.c_str()), 0);
   first.reset();
   EXPECT_TRUE(LocalClient::Connect(path).ok());
 }

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/synchronization/notification.h"
+#include "absl/time/clock.h"
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/recipes/cron.h"
@@ -46,8 +47,13 @@ class EndingTest : public ThreeMembers,
   }
   // Whether nobody else gets the lock for so long.
   bool StaysHeld(const std::string& key, absl::Duration time) {
-    return absl::IsDeadlineExceeded(
-        ann_->Lock(key, LongTtl(), {.wait = time}).status());
+    const absl::Time end = absl::Now() + LongWait();
+    absl::Status status;
+    // On a busy machine, a short wait may end before the leader has answered.
+    do {
+      status = ann_->Lock(key, LongTtl(), {.wait = time}).status();
+    } while (absl::IsUnavailable(status) && absl::Now() < end);
+    return absl::IsDeadlineExceeded(status);
   }
   // The function goes on for `time` after it was told to stop.
   void EndUnderWork(const std::function<void(Owned&)>& end, absl::Duration time,
