@@ -174,7 +174,7 @@ SeedResolver::~SeedResolver() {
   if (getpid() != state_->process) {
     // In a child of fork() there is no such thread, and its mutex may be held
     // by nobody for ever.
-    thread_.detach();
+    ForgetParentThread(thread_);
     return;
   }
   {

@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <signal.h>
 
+#include <memory>
 #include <system_error>
 #include <utility>
 
@@ -30,5 +31,7 @@ absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run) {
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   return thread;
 }
+
+void ForgetParentThread(std::thread& thread) { std::construct_at(&thread); }
 
 }  // namespace cachalot

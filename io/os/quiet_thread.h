@@ -15,6 +15,10 @@ namespace cachalot {
 // Errors: ResourceExhausted (no thread).
 absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run);
 
+// In a child of fork(): empties the handle of one of the parent's threads.
+// detach() would act on whichever new thread has reused that handle.
+void ForgetParentThread(std::thread& thread);
+
 }  // namespace cachalot
 
 #endif  // IO_OS_QUIET_THREAD_H_

@@ -190,7 +190,7 @@ void Logger::WriteQueued() {
 bool Logger::Stop(absl::Duration patience) {
   if (getpid() != state_->process) {
     // The thread is the parent's; only its handle is here.
-    if (state_->thread.joinable()) state_->thread.detach();
+    ForgetParentThread(state_->thread);
     return true;
   }
   if (!state_->has_thread) {
