@@ -9,7 +9,7 @@ from cachalot._acquisition import Acquisition, Begun, to_acquire
 from cachalot._calls import Copy, Query
 from cachalot._chooser import Peer
 from cachalot._holder import Holder
-from cachalot._leases import Lease, Terms
+from cachalot._lease import Lease, Terms
 from cachalot._timers import NEVER
 from cachalot._wire import CLOSED, Reply
 

@@ -8,7 +8,7 @@ import cachalot.testing
 from cachalot._acquisition import Acquisition
 from cachalot._chooser import Peer, ignore
 from cachalot._holder import Holder
-from cachalot._leases import Terms
+from cachalot._lease import Terms
 from cachalot._wire import Json, Reply
 from tests.released.survey import PATIENCE_S, await_true
 from tests.tools.python.agents import AgentTest

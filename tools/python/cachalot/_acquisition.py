@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Callable, NamedTuple, Optional
 
 from cachalot._calls import Call, Copy
 from cachalot._chooser import VALIDITY_MAX, Handler, Link, ignore
-from cachalot._leases import Lease, Terms
+from cachalot._lease import Lease, Terms
 from cachalot._passing import Redemption
 from cachalot._timers import Timer
 from cachalot._wire import CLOSED, OK, Json, Reply, to_duration

@@ -24,7 +24,7 @@ from cachalot._connection import (
 from cachalot._errors import Error
 from cachalot._future import Future, is_plain_event
 from cachalot._holder import Holder
-from cachalot._leases import Lease
+from cachalot._lease import Lease
 from cachalot._library import logger
 from cachalot._old_agent import OldAgent
 from cachalot._outage import Outages

@@ -17,7 +17,7 @@ from cachalot._driver import FAILED, Driver
 from cachalot._errors import Error, LockLost
 from cachalot._future import Future
 from cachalot._holder import RELEASED
-from cachalot._leases import EXPIRED, Lease, Terms, is_usable
+from cachalot._lease import EXPIRED, Lease, Terms, is_usable
 from cachalot._passing import Detachment
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER

@@ -13,7 +13,7 @@ from typing import Optional
 
 from cachalot._calls import Call, Calls, Copy, Query
 from cachalot._chooser import VALIDITY_MAX, Chooser, Handler, Link, ignore
-from cachalot._leases import Lease
+from cachalot._lease import Lease
 from cachalot._passing import Detachment
 from cachalot._shared import SharingLeases
 from cachalot._timers import NEVER, Timer, Timers

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Callable, Optional
 
 from cachalot._calls import Call
 from cachalot._chooser import Handler, Link
-from cachalot._leases import Lease
+from cachalot._lease import Lease
 from cachalot._wire import CLOSED, Json, Reply, read_printable, to_duration
 
 if TYPE_CHECKING:

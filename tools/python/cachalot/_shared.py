@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Optional
 from cachalot._acquisition import Acquisition
 from cachalot._calls import Call
 from cachalot._chooser import Link
-from cachalot._leases import ASK_PAUSE, Lease, Leases, Terms
+from cachalot._lease import Lease, Terms
+from cachalot._leases import ASK_PAUSE, Leases
 from cachalot._timers import NEVER
 from cachalot._wire import Json, Reply, read_text, to_duration
 

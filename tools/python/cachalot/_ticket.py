@@ -6,7 +6,7 @@ import base64
 import json
 
 from cachalot import _arguments
-from cachalot._leases import Lease
+from cachalot._lease import Lease
 from cachalot._wire import Json, read_text
 
 _PREFIX = "cachalot1."

@@ -23,7 +23,7 @@ from cachalot._connection import Connection
 from cachalot._driver import Driver
 from cachalot._fake_agent import FakeAgent
 from cachalot._grant import ClientAttempt, ClientGrant, _Owner
-from cachalot._leases import Lease
+from cachalot._lease import Lease
 from cachalot._transport import Agent, Dial
 from cachalot._wire import Reply
 
