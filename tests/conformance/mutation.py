@@ -21,7 +21,9 @@ from tests.conformance.virtual_world import VirtualWorld
 
 # A mutant that hangs is caught after this time.
 _PATIENCE_S = 8
-_PYTHON_CORE = "acquisition", "calls", "chooser", "holder", "lease", "leases", "shared", "timers"
+_PYTHON_CORE = (
+    "acquisition", "calls", "channel", "chooser", "holder", "lease", "leases", "shared", "timers",
+)
 _PYTHON_DRIVER = "clock", "connection", "driver", "grant", "loan", "transport"
 PARTS = "core", "certificates", "driver"
 _RULES_AT_ONCE = 12

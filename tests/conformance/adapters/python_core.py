@@ -82,13 +82,13 @@ class Core:
             self.granted[key] = self.asked[key].lease
             return {}
 
-        holder, name = self.holder, self.holder.draw_idempotency_key()
+        holder, name = self.holder, self.holder.channel.draw_idempotency_key()
         copy = "holding" not in claim and not terms.hold_at_least and self.borrow(
             "acquire", lambda link: to_acquire(link, claim | holder.who, terms, name, wait)
         )
         handlers = self.answer(call, keep), lambda: self.told.add(key)
         begun = Begun(copy, name) if copy else None
-        self.asked[key] = Acquisition(holder, claim, terms, wait, *handlers, former, begun)
+        self.asked[key] = Acquisition(holder.leases, claim, terms, wait, *handlers, former, begun)
 
     def acquire(self, call, key, ttl_ms, wait_ms, holding=None, hold_ms=0, renew=True, **more):
         more.pop("work", None)
@@ -106,7 +106,7 @@ class Core:
             return self.asked.pop(key).abandon()
         fields = {"heir": heir} if heir else {}
         self.holder.timers.fire()  # as the driver does before a command
-        self.holder.release(self.granted.pop(key), self.answer(call), fields)
+        self.holder.leases.release(self.granted.pop(key), self.answer(call), fields)
 
     def progress(self, key):
         self.granted[key].has_progressed = True

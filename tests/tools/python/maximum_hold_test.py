@@ -25,7 +25,7 @@ class VirtualClient:
         self.losses: list[float] = []
         self.lease_ends: list[float] = []
         for number in range(count):
-            Acquisition(holder, {"key": str(number)}, terms, 1000, ignore, self.on_loss)
+            Acquisition(holder.leases, {"key": str(number)}, terms, 1000, ignore, self.on_loss)
         holder.flush()
         self.link = holder.chooser.links[0]
         holder.chooser.on_connected(self.link, Peer())

@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Callable, NamedTuple, Optional
+from typing import Callable, NamedTuple, Optional
 
 from cachalot._calls import Call, Copy
 from cachalot._chooser import VALIDITY_MAX, Handler, Link, ignore
 from cachalot._lease import Lease, Terms
+from cachalot._leases import Leases
 from cachalot._passing import Redemption
 from cachalot._timers import Timer
 from cachalot._wire import CLOSED, OK, Json, Reply, to_duration
-
-if TYPE_CHECKING:
-    from cachalot._holder import Holder
 
 # The longest wait that an agent accepts.
 _WAIT_MAX = 7 * 24 * 3600
@@ -61,7 +59,7 @@ class Acquisition:
 
     def __init__(
         self,
-        holder: Holder,
+        leases: Leases,
         claim: Json,
         terms: Terms,
         wait: Optional[float],
@@ -70,18 +68,19 @@ class Acquisition:
         predecessor: Optional[Lease] = None,
         begun: Optional[Begun] = None,
     ) -> None:
-        self.holder = holder
+        self.leases = leases
+        self.channel = channel = leases.channel
         self.claim = claim
         self.terms = terms
         self.lease: Optional[Lease] = None
         self.call: Optional[Call] = None
-        now = holder.timers.now
-        margin = min(_ANSWER_MARGIN, holder.timeout)
+        now = channel.timers.now
+        margin = min(_ANSWER_MARGIN, channel.timeout)
         self.wait_end = None if wait is None else now + wait
-        self.answer_by = now + (holder.timeout if wait is None else wait + margin)
+        self.answer_by = now + (channel.timeout if wait is None else wait + margin)
         self._on_done: Optional[Handler] = on_done
         self._on_loss = on_loss
-        self._redemption = None if predecessor is None else Redemption(holder, predecessor)
+        self._redemption = None if predecessor is None else Redemption(channel, predecessor)
         # An earlier acquire of this adoption may have had an effect.
         self._is_in_doubt = False
         self._timer: Optional[Timer] = None
@@ -90,7 +89,7 @@ class Acquisition:
             self._ask()
         else:
             self.call = _Acquire(self, self._on_answer, begun.idempotency_key)
-            holder.begin(self.call, begun.copy)
+            channel.begin(self.call, begun.copy)
 
     def abandon(self) -> None:
         """Withdraws the request, or releases its lock."""
@@ -109,17 +108,17 @@ class Acquisition:
 
     def _release(self) -> None:
         if self.lease is not None:
-            self.holder.release(self.lease, self.after_clean_up())
+            self.leases.release(self.lease, self.after_clean_up())
 
     def _ask(self) -> None:
-        holder = self.holder
+        channel = self.channel
         if self._redemption is None:
             self._acquire()
         else:
             self.call = self._redemption.move(self.answer_by, self._on_moved)
-            holder.begin(self.call)
-        if not holder.chooser.was_reached and self._on_done is not None:
-            self._set_timer(holder.timers.now + holder.timeout, self._fail_unless_reached)
+            channel.begin(self.call)
+        if not channel.chooser.was_reached and self._on_done is not None:
+            self._set_timer(channel.timers.now + channel.timeout, self._fail_unless_reached)
 
     def _on_moved(self, reply: Reply) -> None:
         assert self._redemption is not None and self.call is not None
@@ -133,18 +132,18 @@ class Acquisition:
 
     def _acquire(self) -> None:
         self.call = _Acquire(self, self._on_answer)
-        self.holder.begin(self.call)
+        self.channel.begin(self.call)
 
     def _set_timer(self, at: float, function: Callable[[], None]) -> None:
-        self.holder.timers.cancel(self._timer)
-        self._timer = self.holder.timers.set(at, function)
+        self.channel.timers.cancel(self._timer)
+        self._timer = self.channel.timers.set(at, function)
 
     def _fail_unless_reached(self) -> None:
-        if not self.holder.chooser.was_reached and self.call is not None:
-            self.holder.calls.give_up(self.call)
+        if not self.channel.chooser.was_reached and self.call is not None:
+            self.channel.calls.give_up(self.call)
 
     def _on_answer(self, reply: Reply) -> None:
-        holder, call, link = self.holder, self.call, self.holder.chooser.active
+        channel, call, link = self.channel, self.call, self.channel.chooser.active
         assert isinstance(call, _Acquire)
         if reply.status == 200 and link is not None:
             lease, self._known_lease = self._known_lease, None
@@ -152,10 +151,10 @@ class Acquisition:
                 lease = Lease(self.claim, self.terms, call.who or {}, reply.body, call.sent_at)
             self.lease = lease
             lease.on_change = self._on_lease_changed
-            holder.pin(lease, link)
-            holder.leases.add(lease, call.sent_at, reply.body)
+            channel.pin(lease, link)
+            self.leases.add(lease, call.sent_at, reply.body)
             if self._on_done is not None:
-                confirm_by = max(self.answer_by, holder.timers.now + holder.timeout)
+                confirm_by = max(self.answer_by, channel.timers.now + channel.timeout)
                 self._set_timer(confirm_by, self._fail_unconfirmed)
             return
         # An agent undoes what it has refused, but may fail before it can.
@@ -170,7 +169,7 @@ class Acquisition:
             self._finish(reply)
 
     def _fail_unconfirmed(self) -> None:
-        problem = self.holder.chooser.problem() or "the agent has not confirmed the grant"
+        problem = self.channel.chooser.problem() or "the agent has not confirmed the grant"
         self._finish(Reply.failure("unavailable", problem, is_unknown=True))
         self.abandon()
 
@@ -192,9 +191,9 @@ class Acquisition:
         on_done, self._on_done = self._on_done, None
         if on_done is None:
             return
-        self.holder.timers.cancel(self._timer)
+        self.channel.timers.cancel(self._timer)
         if self.call is not None:
-            self.holder.calls.finish(self.call, reply)
+            self.channel.calls.finish(self.call, reply)
         if reply.status != 200 and self._redemption is not None:
             self._redemption.undo()
         on_done(reply)
@@ -207,26 +206,26 @@ class _Acquire(Call):
     def __init__(self, acquisition: Acquisition, on_done: Handler, sent_key: str = "") -> None:
         super().__init__("acquire", acquisition.claim, acquisition.answer_by, on_done)
         # Chosen with the first copy, since retries must come from the same holder.
-        self.who: Optional[Json] = acquisition.holder.who if sent_key else None
-        self._holder = acquisition.holder
+        self.who: Optional[Json] = acquisition.channel.who if sent_key else None
+        self._channel = acquisition.channel
         self._after_clean_up = acquisition.after_clean_up
         self._terms = acquisition.terms
         self._wait_end = acquisition.wait_end
         self._idempotency_key = sent_key
-        leases = self._holder.leases
+        self._leases = leases = acquisition.leases
         self._held = [*filter(None, map(leases.by_token.get, self.body.get("holding", ())))]
         for lease in self._held:
             leases.keep_here(lease, self)
 
     def prepare(self, link: Link) -> Optional[Json]:
-        holder = self._holder
+        channel = self._channel
         if any(not lease.is_here and lease.loss is None for lease in self._held):
             return None
         if self.who is None or (self.who and link.peer.is_old):
             self.cancel()
-            self.who = {} if link.peer.is_old else holder.who
-            self._idempotency_key = holder.draw_idempotency_key()
-        wait = None if self._wait_end is None else self._wait_end - holder.timers.now
+            self.who = {} if link.peer.is_old else channel.who
+            self._idempotency_key = channel.draw_idempotency_key()
+        wait = None if self._wait_end is None else self._wait_end - channel.timers.now
         return to_acquire(link, self.body | self.who, self._terms, self._idempotency_key, wait)
 
     def cancel(self) -> None:
@@ -234,14 +233,14 @@ class _Acquire(Call):
             return
         identity = {field: self.body[field] for field in _IDENTITY if field in self.body}
         body = identity | self.who | {"idempotency_key": self._idempotency_key}
-        answer_by = self._holder.timers.now + VALIDITY_MAX
-        self._holder.calls.begin(_Cancellation("cancel", body, answer_by, self._after_clean_up()))
+        answer_by = self._channel.timers.now + VALIDITY_MAX
+        self._channel.calls.begin(_Cancellation("cancel", body, answer_by, self._after_clean_up()))
 
     def on_late_reply(self, link: Link, reply: Reply) -> None:
         """An agent of 0.9.1 cannot cancel a grant."""
-        if reply.status != 200 or reply.body["token"] in self._holder.leases.by_token:
+        if reply.status != 200 or reply.body["token"] in self._leases.by_token:
             return
         lease = Lease(self.body, self._terms, {}, reply.body)
         # The copy that is awaited gets a portable grant too.
-        if link.peer.is_old and not (lease.is_portable and self in self._holder.calls.open):
+        if link.peer.is_old and not (lease.is_portable and self in self._channel.calls.open):
             link.ask("release", lease.name, ignore)

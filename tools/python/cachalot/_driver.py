@@ -157,7 +157,7 @@ class Driver:
             # A block that is entered from now on sees the loss.
             for lease in self.holder.leases.granted():
                 if lease not in self.blocks:
-                    self.holder.release(lease)
+                    self.holder.leases.release(lease)
             self._closings.append(future)
 
         self.post(begin)

@@ -16,8 +16,7 @@ from cachalot._chooser import Handler
 from cachalot._driver import FAILED, Driver
 from cachalot._errors import Error, LockLost
 from cachalot._future import Future
-from cachalot._holder import RELEASED
-from cachalot._lease import EXPIRED, Lease, Terms, is_usable
+from cachalot._lease import EXPIRED, RELEASED, Lease, Terms, is_usable
 from cachalot._passing import Detachment
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
@@ -200,7 +199,7 @@ class ClientAttempt(Attempt):
 
         def begin(begun: Optional[Begun] = None) -> None:
             job.acquisition = Acquisition(
-                holder, claim, terms, wait, job.granted.set, on_loss, former, begun
+                holder.leases, claim, terms, wait, job.granted.set, on_loss, former, begun
             )
 
         self._owner = _Owner(job)
@@ -221,7 +220,7 @@ class ClientAttempt(Attempt):
         self, loan: _loan.Loan, job: _Job, wait: Optional[float], begin: Callable[[Begun], None]
     ) -> Optional[Lease]:
         holder, claim, terms = self._driver.holder, self._claim, self._terms
-        copy, key = loan.prepare(), holder.draw_idempotency_key()
+        copy, key = loan.prepare(), holder.channel.draw_idempotency_key()
         # The time of the reply, the reply, and the lease; set in one step.
         granted: Optional[tuple[float, Reply, Lease]] = None
 
@@ -313,7 +312,7 @@ class ClientGrant(Grant):
 
         def begin(sent: Optional[Copy] = None) -> None:
             job.backstop = job.acquisition = None
-            self._holder.release(lease, future.set, sent=sent)
+            self._holder.leases.release(lease, future.set, sent=sent)
 
         if loan is not None and _borrow(loan):
             with loan:
@@ -378,7 +377,7 @@ class ClientGrant(Grant):
 
     def _release(self, heir: Json) -> Future:
         holder, lease = self._holder, self._lease
-        return self._end(lambda on_done: holder.release(lease, on_done, heir))
+        return self._end(lambda on_done: holder.leases.release(lease, on_done, heir))
 
     @contextlib.contextmanager
     def _detaching(self, ttl_ms: int) -> Iterator[Future]:

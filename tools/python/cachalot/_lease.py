@@ -10,6 +10,7 @@ from cachalot._wire import Json, read_values
 
 EXPIRED = "expired"
 CLOSING = "closed"
+RELEASED = "released"
 TTL_MIN = 0.1
 # This machine's clock may run 0.1% slower than the agent's.
 _CLOCK_RATE_MIN = 0.999

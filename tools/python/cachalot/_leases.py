@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import collections
 import functools
-from typing import Callable, Optional
+from typing import Optional
 
-from cachalot._chooser import Chooser, Link
-from cachalot._lease import CLOSING, EXPIRED, TTL_MIN, Lease, is_usable
-from cachalot._timers import NEVER, Timers
-from cachalot._wire import Json, Reply, read_bytes, read_printable, to_duration
+from cachalot._calls import Call, Copy
+from cachalot._channel import Channel
+from cachalot._chooser import Handler, Link, ignore
+from cachalot._lease import CLOSING, EXPIRED, RELEASED, TTL_MIN, Lease, is_usable
+from cachalot._timers import NEVER, Timer
+from cachalot._wire import OK, Json, Reply, read_bytes, read_printable, to_duration
 
 ASK_PAUSE = 0.05
 # For a lock of which no notice tells.
@@ -20,18 +22,21 @@ _BATCH_LOCKS_MAX = 256
 _BATCH_KEY_BYTES_MAX = 16384
 
 
+def not_held(lease: Lease) -> Reply:
+    return Reply(409, {"outcome": "not-held", "text": lease.loss})
+
+
 class Leases:
-    def __init__(
-        self, timers: Timers, chooser: Chooser, who: Json, on_expiry: Callable[[Lease], None]
-    ) -> None:
+    def __init__(self, channel: Channel) -> None:
+        self.channel = channel
         self.by_token: dict[str, Lease] = {}
         # After a close: those that would outlast their validity if the process exited now.
         self.unbound: set[Lease] = set()
-        self._timers = timers
-        self._chooser = chooser
-        self._needs = chooser.needs
-        self._who = who
-        self._on_expiry = on_expiry
+        # By token: the releases that wait for the end of a minimum hold.
+        self.postponed: dict[str, Optional[Timer]] = {}
+        self._timers = channel.timers
+        self._chooser = channel.chooser
+        self._needs = channel.chooser.needs
         self._due: dict[Lease, None] = {}
         self._listen_at = 0.0
 
@@ -55,6 +60,37 @@ class Leases:
             self._needs.span = self._needs.stalled_since = NEVER
         return True
 
+    def release(
+        self, lease: Lease, on_done: Handler = ignore, heir: Json = {}, sent: Optional[Copy] = None
+    ) -> None:
+        """The application has stopped using it. The release outlasts `on_done` if necessary."""
+        is_regular = lease.is_kept and lease.is_confirmed and not heir
+        if not self.remove(lease):
+            return on_done(not_held(lease))
+        lease.loss = lease.loss or RELEASED
+        if not is_regular or lease.held_until <= self._timers.now:
+            return self.channel.give_back(lease, on_done, heir, sent)
+        self.channel.unpin(lease)
+        if lease.lease_end > lease.held_until and not self.channel.is_closed:
+
+            def end_hold() -> None:
+                del self.postponed[lease.token]
+                self.channel.give_back(lease)
+
+            self.postponed[lease.token] = self._timers.set(lease.held_until, end_hold)
+        on_done(OK)
+
+    def keep_here(self, lease: Lease, call: Call) -> None:
+        """The call needs an agent that has the lock, for as long as it is open."""
+        on_done = call.on_done
+
+        def finish(reply: Reply) -> None:
+            lease.users -= 1
+            on_done(reply)
+
+        lease.users += 1
+        call.on_done = finish
+
     def stop(self, lease: Lease, loss: str, *, is_gone: bool = False) -> None:
         """Tells the application. The release waits for it, or for the end of validity."""
         lease.is_gone |= is_gone
@@ -75,6 +111,9 @@ class Leases:
                 self._bind(lease)
             elif was_manual and lease.is_kept and not lease.is_asking:
                 self.renew_at_once(lease)
+        for timer in self.postponed.values():
+            self._timers.cancel(timer)
+        self.postponed.clear()
 
     def granted(self) -> list[Lease]:
         """Those of the application."""
@@ -113,7 +152,7 @@ class Leases:
             return
         if self._listen_at <= self._timers.now and not link.peer.is_old:
             self._listen_at = NEVER
-            link.ask("notices", self._who | {"wait": "60s"}, self._on_notices)
+            link.ask("notices", self.channel.who | {"wait": "60s"}, self._on_notices)
         due, self._due = self._due, {}
         self._renew(link, [lease for lease in due if lease.is_kept])
         if self._due:
@@ -178,7 +217,7 @@ class Leases:
         due = lease.valid_until if lease.is_confirmed else NEVER
         if due <= now:
             self.stop(lease, EXPIRED, is_gone=True)
-            return self._on_expiry(lease)
+            return self.release(lease)
         if not lease.is_asking:
             if lease.ask_at <= now:
                 lease.is_asking = True
@@ -239,3 +278,26 @@ class Leases:
 
     def _on_displaced(self, lease: Lease) -> None:
         self.renew_at_once(lease)
+
+
+class Renewal(Call):
+    """A renewal of one lock for a given time, whose result somebody awaits."""
+
+    has_effect = True
+    decisive = ("ok", "not-held")
+
+    def __init__(self, leases: Leases, lease: Lease, ttl: float, on_done: Handler) -> None:
+        def finish(reply: Reply) -> None:
+            if reply.status == 200:
+                lease.lease_end = max(lease.lease_end, self.sent_at + ttl)
+            if reply.outcome in self.decisive:
+                leases.on_result(lease, self.sent_at, reply.outcome, reply.body)
+            on_done(reply)
+
+        body = lease.name | lease.who | {"ttl": to_duration(ttl)}
+        super().__init__("renew", body, leases.channel.timers.now + leases.channel.timeout, finish)
+        self._lease = lease
+        leases.keep_here(lease, self)
+
+    def prepare(self, link: Link) -> Json:
+        return self.body | {"release_on_disconnect": self._lease.binds_to(link)}

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Callable, Optional
+from typing import Callable, Optional
 
 from cachalot._calls import Call
+from cachalot._channel import Channel
 from cachalot._chooser import Handler, Link
 from cachalot._lease import Lease
+from cachalot._leases import Leases, Renewal
 from cachalot._wire import CLOSED, Json, Reply, read_printable, to_duration
-
-if TYPE_CHECKING:
-    from cachalot._holder import Holder
 
 # For how long each step of a clean-up is repeated.
 _CLEAN_UP_TIME = 60.0
@@ -22,12 +21,12 @@ def _revoked_as_lost(reply: Reply) -> Reply:
     return Reply(409, {"outcome": "not-held", "text": read_printable(demand, "text") or "revoked"})
 
 
-def _release(holder: Holder, lease: Lease, other_secret: str = "") -> None:
-    lease.lease_end = max(lease.lease_end, holder.timers.now + _CLEAN_UP_TIME)
-    holder.give_back(lease, other_secret=other_secret)
+def _release(channel: Channel, lease: Lease, other_secret: str = "") -> None:
+    lease.lease_end = max(lease.lease_end, channel.timers.now + _CLEAN_UP_TIME)
+    channel.give_back(lease, other_secret=other_secret)
 
 
-class _Renewal(Call):
+class _Move(Call):
     """Moves a lock here, and with `new_secret` replaces its secret. Of several such calls with one
     secret, one succeeds. An agent or a cluster that is too old for that answers 400."""
 
@@ -46,12 +45,13 @@ class _Renewal(Call):
 class Detachment:
     """Leaves a lease held for `ttl` under a secret of its own, or else releases it."""
 
-    def __init__(self, holder: Holder, lease: Lease, ttl: float, on_done: Handler) -> None:
-        self._holder = holder
+    def __init__(self, leases: Leases, lease: Lease, ttl: float, on_done: Handler) -> None:
+        self._leases = leases
+        self._channel = channel = leases.channel
         self._lease = lease
         self._ttl = ttl
         self._on_done = on_done
-        self._answer_by = holder.timers.now + holder.timeout
+        self._answer_by = channel.timers.now + channel.timeout
         self._call: Optional[Call] = None
         # The lock may have it instead of that of the lease.
         self._new_secret = ""
@@ -61,20 +61,20 @@ class Detachment:
     def abandon(self) -> None:
         """Nobody gets the ticket."""
         if self._call is not None:
-            self._holder.calls.finish(self._call, CLOSED)
+            self._channel.calls.finish(self._call, CLOSED)
         if self._is_detached:
             self._is_detached = False
-            _release(self._holder, self._lease)
+            _release(self._channel, self._lease)
 
     def _begin(self, call: Call) -> None:
         self._call, call.answer_by = call, self._answer_by
-        self._holder.begin(call)
+        self._channel.begin(call)
 
     def _renew(self) -> None:
-        self._begin(self._holder.renewal(self._lease, self._ttl, self._on_renewed))
+        self._begin(Renewal(self._leases, self._lease, self._ttl, self._on_renewed))
 
     def _on_renewed(self, reply: Reply) -> None:
-        lease, link, reply = self._lease, self._holder.chooser.active, _revoked_as_lost(reply)
+        lease, link, reply = self._lease, self._channel.chooser.active, _revoked_as_lost(reply)
         if reply.status != 200 or link is None or not lease.binds_to(link):
             return self._change_secret(reply)
         self._begin(Call("detach", lease.name | lease.who, self._answer_by, self._on_unbound))
@@ -95,17 +95,17 @@ class Detachment:
                 self._new_secret = secret
             self._end(unbound if reply.status == 400 and not call.is_in_doubt else reply)
 
-        secret = self._holder.draw_word()
-        call: Call = _Renewal(lease, secret, self._answer_by, on_done)
+        secret = self._channel.draw_word()
+        call: Call = _Move(lease, secret, self._answer_by, on_done)
         call.body["ttl"] = to_duration(self._ttl)
         self._begin(call)
 
     def _end(self, reply: Reply) -> None:
         self._is_detached = reply.status == 200
         if self._is_detached:
-            self._holder.unpin(self._lease)
+            self._channel.unpin(self._lease)
         else:
-            _release(self._holder, self._lease, self._new_secret)
+            _release(self._channel, self._lease, self._new_secret)
         self._on_done(reply)
 
 
@@ -113,12 +113,12 @@ class Redemption:
     """One use of a ticket. It gives the ticket's lease a new secret, so that a ticket works only
     once, and undoes that if no new grant replaces the lease."""
 
-    def __init__(self, holder: Holder, lease: Lease) -> None:
-        self._holder = holder
+    def __init__(self, channel: Channel, lease: Lease) -> None:
+        self._channel = channel
         self._lease = lease
         self._ticket_secret: str = lease.who.get("secret", "")
         # Empty if the secret cannot be changed.
-        self._new_secret = self._ticket_secret and holder.draw_word()
+        self._new_secret = self._ticket_secret and channel.draw_word()
         # Whether the lock has the new secret, and whether it may have it.
         self._has_changed = self._is_in_doubt = False
         self._is_over = False
@@ -139,8 +139,8 @@ class Redemption:
                 self._discard()
             on_done(reply)
 
-        call: _Renewal = _Renewal(self._lease, secret, answer_by, finish)
-        call.may_send = lambda: self._lease.token not in self._holder.restoring
+        call: _Move = _Move(self._lease, secret, answer_by, finish)
+        call.may_send = lambda: self._lease.token not in self._channel.restoring
         return call
 
     def must_repeat(self, move: Call) -> bool:
@@ -159,12 +159,12 @@ class Redemption:
     def complete(self) -> None:
         """A new grant has replaced the lease."""
         self._is_over = True
-        _release(self._holder, self._lease)
+        _release(self._channel, self._lease)
 
     def undo(self) -> None:
         if self._is_over or not (self._has_changed or self._is_in_doubt):
             return
-        self._holder.restoring[self._lease.token] += 1
+        self._channel.restoring[self._lease.token] += 1
         if self._has_changed:
             return self._restore()
 
@@ -183,12 +183,12 @@ class Redemption:
         self._clean_up(self._ticket_secret, self._end_clean_up)
 
     def _clean_up(self, secret: str, on_done: Handler) -> None:
-        call = _Renewal(self._lease, secret, self._holder.timers.now + _CLEAN_UP_TIME, on_done)
+        call = _Move(self._lease, secret, self._channel.timers.now + _CLEAN_UP_TIME, on_done)
         call.is_clean_up, call.may_send = True, lambda: not self._awaited
-        self._holder.calls.begin(call)
+        self._channel.calls.begin(call)
 
     def _end_clean_up(self, reply: Reply) -> None:
-        restoring, token = self._holder.restoring, self._lease.token
+        restoring, token = self._channel.restoring, self._lease.token
         restoring[token] -= 1
         if not restoring[token]:
             del restoring[token]
@@ -200,4 +200,4 @@ class Redemption:
         """An agent answers for a revoked lock as for a spent ticket, whose release does nothing."""
         self._is_over = True
         other_secret = self._ticket_secret if self._has_changed else self._new_secret
-        _release(self._holder, self._lease, other_secret)
+        _release(self._channel, self._lease, other_secret)

@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 import itertools
-from typing import TYPE_CHECKING, Optional
+from typing import Optional
 
 from cachalot._acquisition import Acquisition
 from cachalot._calls import Call
+from cachalot._channel import Channel
 from cachalot._chooser import Link
 from cachalot._lease import Lease, Terms
 from cachalot._leases import ASK_PAUSE, Leases
 from cachalot._timers import NEVER
 from cachalot._wire import Json, Reply, read_text, to_duration
-
-if TYPE_CHECKING:
-    from cachalot._holder import Holder
 
 _SHARE_FROM = 16
 _ATTACH_MAX = 512
@@ -62,24 +60,15 @@ class _Shared:
 class SharingLeases(Leases):
     """To Leases, a listed or attached lock, or an anchor that is due, seems to be asked for."""
 
-    def __init__(self, holder: Holder) -> None:
-        super().__init__(holder.timers, holder.chooser, holder.who, holder.release)
-        self._holder = holder
+    def __init__(self, channel: Channel) -> None:
+        super().__init__(channel)
         self._groups: dict[tuple[float, str], _Group] = {}
         self._group_of: dict[Lease, _Group] = {}
         self._anchors: dict[Lease, _Shared] = {}
         self._shared_of: dict[Lease, _Shared] = {}
 
     def keep_here(self, lease: Lease, call: Call) -> None:
-        """The call needs an agent that has the lock, for as long as it is open."""
-        on_done = call.on_done
-
-        def finish(reply: Reply) -> None:
-            lease.users -= 1
-            on_done(reply)
-
-        lease.users += 1
-        call.on_done = finish
+        super().keep_here(lease, call)
         self._detach(lease)
 
     def stop(self, lease: Lease, loss: str, *, is_gone: bool = False) -> None:
@@ -205,9 +194,9 @@ class SharingLeases(Leases):
                     self._dissolve(group.shared)
 
         group.acquire_at = NEVER
-        claim = {"key": f"cachalot lease {self._holder.draw_word()} {group.scope}"}
+        claim = {"key": f"cachalot lease {self.channel.draw_word()} {group.scope}"}
         acquisition: Acquisition = Acquisition(
-            self._holder, claim, Terms(group.ttl), None, on_done, lambda: None
+            self, claim, Terms(group.ttl), None, on_done, lambda: None
         )
 
     def _detach(self, lease: Lease) -> None:
@@ -223,7 +212,7 @@ class SharingLeases(Leases):
         shared.group.shared = None
         while shared.locks:
             self._detach(next(reversed(shared.locks.values())))
-        self._holder.release(shared.anchor)
+        self.release(shared.anchor)
 
     def _renew_shared(self, link: Link, shared: _Shared) -> None:
         anchor, sent_at = shared.anchor, self._timers.now
