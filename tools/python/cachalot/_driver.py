@@ -288,7 +288,7 @@ class Driver:
         if not chooser.is_settled or chooser.needs.span < _loan.PROMISE_MIN or connection.output:
             return None
         self._was_called = False
-        return _loan.Loan(self, link, connection, self._bell.fileno())
+        return _loan.Loan(self, chooser, link, connection, self._bell.fileno())
 
     def _lend(self, loan: _loan.Loan, deadline: float) -> None:
         """Until there is other work, or an entry of the journal is older than an interval."""

@@ -11,18 +11,17 @@ in time, the connection counts as broken, and the Holder repeats the requests on
 
 from __future__ import annotations
 
+import collections
 import functools
 from types import TracebackType
-from typing import TYPE_CHECKING, Callable, Optional
+from typing import Callable, Optional, Protocol
 
 from cachalot import _unpatched
 from cachalot._calls import Copy
-from cachalot._chooser import Link
+from cachalot._chooser import Chooser, Link
+from cachalot._clock import Clock
 from cachalot._connection import FAILURES, Connection, Stream, as_problem, is_raised_here
 from cachalot._wire import Json, Reply
-
-if TYPE_CHECKING:
-    from cachalot._driver import Driver
 
 # A borrower waits so long for its reply, and the driver looks at the journal as often.
 INTERVAL = 0.02
@@ -32,8 +31,23 @@ _PATIENCE = 0.25
 PROMISE_MIN = 8 * _PATIENCE
 
 
+class Lender(Protocol):
+    """The part of the driver that a borrower's thread may use."""
+
+    clock: Clock
+    commands: collections.deque[Callable[[], object]]
+
+    def post(self, command: Callable[[], object]) -> None:
+        ...
+
+    def ring(self) -> None:
+        ...
+
+
 class Loan:
-    def __init__(self, driver: Driver, link: Link, connection: Connection, bell: int) -> None:
+    def __init__(
+        self, driver: Lender, chooser: Chooser, link: Link, connection: Connection, bell: int
+    ) -> None:
         self.link = link
         self.connection = connection
         # Whoever pops an entry owns it.
@@ -45,6 +59,7 @@ class Loan:
         self.is_forfeited = False
         self.problem: Optional[OSError] = None
         self._driver = driver
+        self._chooser = chooser
         self._stream = Stream(connection, self._on_reply)
         self._poll = _unpatched.poll()
         for descriptor in connection.socket.fileno(), bell:
@@ -117,8 +132,7 @@ class Loan:
 
     def pass_on(self, number: int, reply: Reply) -> None:
         """Leaves a reply to the Holder."""
-        chooser = self._driver.holder.chooser
-        self.journal[number] = functools.partial(chooser.on_reply, self.link, number, reply)
+        self.journal[number] = functools.partial(self._chooser.on_reply, self.link, number, reply)
         self._is_recalled = True
 
     def recall(self) -> None:
