@@ -31,7 +31,7 @@ from typing import TYPE_CHECKING, Callable, Iterable, Optional, Sequence, Type, 
 
 from cachalot import _arguments, _library, _native, _process, _watch
 from cachalot._arguments import Address, Duration, Path, Text
-from cachalot._call import PAUSE_MAX, SIGNALS_EVERY_MS, Attempt, Grant, Request
+from cachalot._call import PAUSE_MAX, SIGNALS_EVERY_MS, Attempt, Grant, Grantor, Request
 from cachalot._client import AsyncClient, Client, connect
 from cachalot._clock import Clock
 from cachalot._election import AsyncElection, Election, Leader
@@ -183,6 +183,10 @@ class Member(Locker):
             if yields:
                 sys.modules["gevent"].sleep(PAUSE_MAX)
 
+    def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> Election:
+        """The election `name`, in which this is the candidate `label`."""
+        return Election(self, name, label, ttl)
+
     def verify(self, key: Text, token: Union[int, str]) -> None:
         """Asks the leader whether `token` holds `key`. Raises LockLost if not.
         The uses of one cached grant are not told apart."""
@@ -245,7 +249,7 @@ class Lock:
 
     def __init__(
         self,
-        member: Locker,
+        member: Grantor,
         keys: Sequence[Text],
         handle: Grant,
         watch: Optional[_watch.Watch],

@@ -6,7 +6,7 @@ import abc
 import sys
 import threading
 from typing import (
-    TYPE_CHECKING, Any, Callable, Coroutine, Generator, Iterable, Mapping, Optional, TypeVar, Union,
+    Any, Callable, Coroutine, Generator, Iterable, Mapping, Optional, Protocol, TypeVar, Union,
 )
 
 import cachalot
@@ -15,11 +15,8 @@ from cachalot._arguments import Duration, Text
 from cachalot._errors import Cancelled, Deadlock, Error
 from cachalot._future import is_plain_event
 from cachalot._library import logger
+from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
-
-if TYPE_CHECKING:
-    from cachalot._locker import Locker
-    from cachalot._ticket import Ticket
 
 T = TypeVar("T")
 
@@ -214,10 +211,21 @@ class Attempt(abc.ABC):
         await asyncio.sleep(self.next_pause())
 
 
+class Grantor(Protocol):
+    """A member or a client, as a call and its Lock see it."""
+
+    @property
+    def _is_open(self) -> bool:
+        ...
+
+    def _attempt(self, request: Request, watch: Optional[_watch.Watch]) -> Attempt:
+        ...
+
+
 class Call:
     """Waits for an attempt in a thread, a greenlet or a task."""
 
-    def __init__(self, cluster: Locker, request: Request) -> None:
+    def __init__(self, cluster: Grantor, request: Request) -> None:
         self._cluster = cluster
         self._request = request
         self._watch = _watch.Watch() if request.raise_on_loss else None

@@ -13,7 +13,7 @@ from cachalot import _arguments, _driver, _queries, _transport, _watch
 from cachalot._arguments import Address, Duration, Path, Text
 from cachalot._call import Acquisition, Call, Request
 from cachalot._driver import Driver
-from cachalot._election import AsyncElection
+from cachalot._election import AsyncElection, Election
 from cachalot._errors import Error, NotGrantedInTime, Unavailable
 from cachalot._grant import ClientAttempt, result, result_async
 from cachalot._locker import Decorator, Key, Locker, takes_a_key_and_the_rest_of, takes_all_of
@@ -192,6 +192,10 @@ class Client(Locker):
         request = _to_adoption(ticket, ttl, renew, raise_on_loss, hold_at_most)
         return Call(self, request).wait()
 
+    def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> Election:
+        """The election `name`, in which this is an observer or the candidate `label`."""
+        return Election(self, name, label, ttl)
+
     def verify(self, key: Text, token: Union[int, str]) -> None:
         """Asks the leader whether `token` holds `key`. Raises LockLost if not."""
         self._run(_queries.verify(key, token))
@@ -282,6 +286,23 @@ class Client(Locker):
             finally:
                 asking.end()
 
+    async def _run_async(self, plan: _queries.Plan[T]) -> T:
+        _watch.running_loop()
+        body: Any = None
+        while True:
+            try:
+                query = plan.send(body)
+            except StopIteration as end:
+                value: T = end.value
+                return value
+            driver = self._driver()
+            asking = _queries.Asking(driver, query)
+            try:
+                asking.begin()
+                body = await result_async(driver, asking.future)
+            finally:
+                asking.end()
+
 
 class AsyncClient:
     """What `async with connect()` gives: Client's methods, none of which blocks the loop."""
@@ -291,7 +312,7 @@ class AsyncClient:
 
     async def connect(self, timeout: Optional[Duration] = None) -> None:
         try:
-            await self._run(_queries.await_ready(timeout))
+            await self._client._run_async(_queries.await_ready(timeout))
         except Unavailable as error:
             raise NotGrantedInTime(*error.args) from None
 
@@ -317,19 +338,19 @@ class AsyncClient:
         return AsyncElection(self._client, name, label, ttl)
 
     async def verify(self, key: Text, token: Union[int, str]) -> None:
-        await self._run(_queries.verify(key, token))
+        await self._client._run_async(_queries.verify(key, token))
 
     async def revoke(self, key: Text, reason: Text, *, token: Union[None, int, str] = None) -> None:
-        await self._run(_queries.revoke(key, reason, token))
+        await self._client._run_async(_queries.revoke(key, reason, token))
 
     async def get(self, key: Text, *, events: bool = False) -> LockState:
-        return await self._run(_queries.get(key, events))
+        return await self._client._run_async(_queries.get(key, events))
 
     async def locks(self, prefix: Text = "") -> list[Holder]:
-        return await self._run(_queries.locks(prefix))
+        return await self._client._run_async(_queries.locks(prefix))
 
     async def members(self) -> list[MemberInfo]:
-        return await self._run(_queries.members())
+        return await self._client._run_async(_queries.members())
 
     async def watch(
         self,
@@ -341,28 +362,11 @@ class AsyncClient:
     ) -> AsyncIterator[Event]:
         """For `async for`. Without `cursor`, it begins when the iteration does."""
         feed = _queries.Feed(key, prefix, cursor, wait)
-        await self._run(feed.begin())
+        await self._client._run_async(feed.begin())
         while not feed.is_over:
-            for event in await self._run(feed.read()):
+            for event in await self._client._run_async(feed.read()):
                 yield event
 
     async def close(self) -> None:
         if (driver := self._client._begin_close()) is not None:
             await driver.close().wait_async(min(driver.holder.timeout, _driver.CLOSE_PATIENCE))
-
-    async def _run(self, plan: _queries.Plan[T]) -> T:
-        _watch.running_loop()
-        body: Any = None
-        while True:
-            try:
-                query = plan.send(body)
-            except StopIteration as end:
-                value: T = end.value
-                return value
-            driver = self._client._driver()
-            asking = _queries.Asking(driver, query)
-            try:
-                asking.begin()
-                body = await result_async(driver, asking.future)
-            finally:
-                asking.end()

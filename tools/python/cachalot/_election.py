@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import threading
-from typing import Any, AsyncIterator, Iterator, NamedTuple, Optional
+from typing import Any, AsyncIterator, Iterator, NamedTuple, Optional, Protocol, runtime_checkable
 
 import cachalot
 from cachalot import _queries
@@ -37,6 +37,20 @@ def _leader_of(state: LockState) -> Optional[Leader]:
     return Leader(holder.token, holder.owner or holder.member, value)
 
 
+@runtime_checkable
+class _Reader(Protocol):
+    """What an observer needs. A client has it, and a member does not."""
+
+    def get(self, key: Text) -> LockState:
+        ...
+
+    def _run(self, plan: _queries.Plan[LockState], cancel: Optional[threading.Event]) -> LockState:
+        ...
+
+    async def _run_async(self, plan: _queries.Plan[LockState]) -> LockState:
+        ...
+
+
 class _Candidate:
     def __init__(self, cluster: Locker, name: str, label: str, ttl: Duration) -> None:
         if not 1 <= len(name.encode(errors="surrogateescape")) <= _NAME_BYTES_MAX:
@@ -46,8 +60,8 @@ class _Candidate:
         self._label = label or None
         self._ttl = ttl
 
-    def _client(self) -> cachalot.Client:
-        if not isinstance(self._cluster, cachalot.Client):
+    def _client(self) -> _Reader:
+        if not isinstance(self._cluster, _Reader):
             raise Error("a Member cannot read locks; observe through cachalot.connect()")
         return self._cluster
 
@@ -93,14 +107,14 @@ class AsyncElection(_Candidate):
         await held.set_value_async(_stamp(held.token) + to_value(value))
 
     async def leader(self) -> Optional[Leader]:
-        return _leader_of(await cachalot.AsyncClient(self._client()).get(self.key))
+        return _leader_of(await self._client()._run_async(_queries.get(self.key, events=False)))
 
     async def observe(self) -> AsyncIterator[Optional[Leader]]:
-        client = cachalot.AsyncClient(self._client())
-        state = await client.get(self.key)
+        client = self._client()
+        state = await client._run_async(_queries.get(self.key, events=False))
         told = _leader_of(state)
         yield told
         while True:
-            state = await client._run(_queries.await_change(self.key, state.cursor))
+            state = await client._run_async(_queries.await_change(self.key, state.cursor))
             if told != (told := _leader_of(state)):
                 yield told

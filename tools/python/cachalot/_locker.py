@@ -9,8 +9,7 @@ import functools
 import sys
 import threading
 from typing import (
-    TYPE_CHECKING, Any, Callable, Concatenate, Iterable, Mapping, Optional, ParamSpec, TypeVar,
-    Union, cast,
+    Any, Callable, Concatenate, Iterable, Mapping, Optional, ParamSpec, TypeVar, Union, cast,
 )
 
 import cachalot
@@ -19,9 +18,6 @@ from cachalot._arguments import Duration, Text
 from cachalot._call import Acquisition, Attempt, Call, Request
 from cachalot._errors import Error
 from cachalot._library import logger
-
-if TYPE_CHECKING:
-    from cachalot._election import Election
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -158,10 +154,6 @@ class Locker:
         """A decorator: each call of the function runs under the lock, which current_lock()
         returns. `key` may be a function, which gets the arguments of the call."""
         return Decorator(self, key, ttl, options)
-
-    def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> Election:
-        """The election `name`, in which this is an observer or the candidate `label`."""
-        return cachalot.Election(self, name, label, ttl)
 
 
 def _check(function: object, result: Any) -> Any:
