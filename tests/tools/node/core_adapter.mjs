@@ -5,7 +5,6 @@ import { createInterface } from "node:readline";
 import { Core } from "./node_modules/cachalot/dist/core/core.js";
 import { Lease } from "./node_modules/cachalot/dist/core/lease.js";
 import { failure } from "./node_modules/cachalot/dist/core/protocol.js";
-import { adopt, detach } from "./node_modules/cachalot/dist/core/tickets.js";
 
 const OUTCOMES = ["ok", "held", "timed-out", "not-held", "cancelled"];
 const CANCELLED = failure("cancelled", "the application gave up");
@@ -59,14 +58,14 @@ const events = {
   },
   adopt: ({ call, key, work, ttl_ms: ttlMs, token, secret }) =>
     begin({ call, key, work }, (done) =>
-      adopt(core, { key, token, identity: { secret } }, { key }, { ttlMs }, done)),
+      core.adopt({ key, token, identity: { secret } }, { key }, { ttlMs }, done)),
   release({ call, key, heir }) {
     if (leases.has(key)) core.release(take(key), heir, answer(call));
     else acquires.get(key)?.(CANCELLED);
   },
   detach({ call, key, ttl_ms: ttlMs }) {
     const lease = take(key);
-    detach(core, lease, ttlMs, answer(call, () => ({ secret: lease.identity.secret })));
+    core.detach(lease, ttlMs, answer(call, () => ({ secret: lease.identity.secret })));
   },
   write: ({ call, key, value }) => core.write(leases.get(key), { value }, answer(call)),
   get: ({ call, key }) => core.read("lock", { key }, answer(call)),

@@ -3,7 +3,6 @@ import type { Claim, Wish } from "./core/acquisition.js";
 import { Core } from "./core/core.js";
 import { type Held, Lease, type Terms } from "./core/lease.js";
 import { type Body, type Done, failure, type GiveUp, type Report } from "./core/protocol.js";
-import { adopt, detach } from "./core/tickets.js";
 import { CachalotError, type Effect, escapeControls } from "./errors.js";
 import type { ConnectOptions } from "./options.js";
 import { onAbort } from "./signals.js";
@@ -37,7 +36,7 @@ export class Session {
   }
 
   adopt(former: Held, claim: Claim, terms: Terms, signal?: AbortSignal): Promise<Lease> {
-    return this.call((done) => adopt(this.core, former, claim, terms, done), signal);
+    return this.call((done) => this.core.adopt(former, claim, terms, done), signal);
   }
 
   read<T>(route: string, body: Body, signal?: AbortSignal): Promise<T> {
@@ -54,7 +53,7 @@ export class Session {
   }
 
   detach(lease: Lease, ttlMs: number): Promise<unknown> {
-    return this.call((done) => detach(this.core, lease, ttlMs, done));
+    return this.call((done) => this.core.detach(lease, ttlMs, done));
   }
 
   /** Waits for at most the timeout. The core goes on trying after that. */

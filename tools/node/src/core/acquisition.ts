@@ -1,6 +1,6 @@
 import type { Call } from "./calls.js";
-import type { Core } from "./core.js";
 import { Lease, type Terms } from "./lease.js";
+import type { Leases } from "./leases.js";
 import type { Link } from "./link.js";
 import {
   type Body, type Done, duration, failure, type Grant, PROMISE_MAX_MS, type Reply, type Report,
@@ -31,12 +31,12 @@ export interface Wish {
 
 /** Asks for a grant under one idempotency key, and cancels the request if it is given up. */
 export function requestGrant(
-  core: Core, wish: Wish, waitEnd: number,
+  leases: Leases, wish: Wish, waitEnd: number,
   done: (report: Report, sentAt: number, cancellation?: Call) => void,
 ): Call {
-  const { calls, leases, timers } = core;
+  const { channel, channel: { calls, timers } } = leases;
   const { claim, terms, waitMs } = wish;
-  const idempotency_key = core.random();
+  const idempotency_key = channel.random();
   const held = claim.holding?.flatMap((token) => leases.byToken.get(token) ?? []) ?? [];
   for (const lease of held) lease.openCalls++;
   const isReady = (link: Link): boolean =>
@@ -46,14 +46,14 @@ export function requestGrant(
     lane: waitMs ? "wait" : "prompt",
     effect: "repeatable",
     decisive: ["held", "timed-out", "deadlock"],
-    answerBy: waitEnd + core.timeoutMs,
+    answerBy: waitEnd + channel.timeoutMs,
     retries: wish.retries,
     body: (link) => !isReady(link) ? undefined : {
-      ...claim, ...core.identity, idempotency_key,
+      ...claim, ...channel.identity, idempotency_key,
       // A late copy can hold the lock for its first lease.
       ttl: duration(Math.min(terms.ttlMs, PROMISE_MAX_MS)),
       wait: waitMs ? duration(Math.min(Math.max(waitEnd - timers.now, 1), WAIT_MAX_MS)) : undefined,
-      release_on_disconnect: core.binds(terms, link),
+      release_on_disconnect: channel.binds(terms, link),
     },
     done(report, { isInDoubt, refusal, sentAt }) {
       for (const lease of held) lease.openCalls--;
@@ -63,7 +63,7 @@ export function requestGrant(
         const { key, mode, permits, takes, also } = claim;
         cancellation = calls.begin({
           route: "cancel", lane: "clean-up", effect: "none", answerBy: timers.now + PROMISE_MAX_MS,
-          body: () => ({ key, mode, permits, takes, also, idempotency_key, ...core.identity }),
+          body: () => ({ key, mode, permits, takes, also, idempotency_key, ...channel.identity }),
           done() {},
         });
       }
@@ -84,43 +84,45 @@ export class Acquisition {
   private readonly timer: Timer = { fire: () => this.timeOut() };
 
   constructor(
-    private readonly core: Core,
+    private readonly leases: Leases,
     private readonly wish: Wish,
     private readonly done: Done<Lease | Report>,
   ) {
-    const { timers } = core;
+    const { timeoutMs, timers } = leases.channel;
     this.waitEnd = timers.now + (wish.waitMs ?? 0);
-    timers.set(this.timer, timers.now + core.timeoutMs);
+    timers.set(this.timer, timers.now + timeoutMs);
     this.ask();
   }
 
   readonly giveUp = (report: Report): void => {
-    if (!this.lease) return this.core.calls.finish(this.call as Call, report);
-    this.undo = this.core.release(this.lease);
+    if (!this.lease) return this.leases.channel.calls.finish(this.call as Call, report);
+    this.undo = this.leases.release(this.lease);
     this.finish(unknown(report));
   };
 
   private ask(): void {
     this.lease = undefined;
-    this.call = requestGrant(this.core, this.wish, this.waitEnd, (report, sentAt, cancellation) => {
+    const { leases, waitEnd, wish } = this;
+    this.call = requestGrant(leases, wish, waitEnd, (report, sentAt, cancellation) => {
       this.undo = cancellation ?? this.undo;
       if (report.outcome === "ok") this.onGrant(report as Grant, sentAt);
-      else if (report.outcome === "timed-out" && this.waitEnd - sentAt > WAIT_MAX_MS) this.ask();
+      else if (report.outcome === "timed-out" && waitEnd - sentAt > WAIT_MAX_MS) this.ask();
       else this.finish(report);
     });
   }
 
   private onGrant(grant: Grant, sentAt: number): void {
-    const { core, core: { chooser: { cluster }, leases, timers }, wish: { claim, terms } } = this;
-    const lease = this.lease = new Lease(claim.key, terms, grant, core.identity, leases.review);
+    const { leases, wish: { claim, terms } } = this;
+    const { channel, channel: { chooser: { cluster }, timers } } = leases;
+    const lease = this.lease = new Lease(claim.key, terms, grant, channel.identity, leases.review);
     if (!grant.portable) cluster.pinned.add(lease.token);
     const firstLeaseEnd = timers.now + Math.min(terms.ttlMs, PROMISE_MAX_MS);
     cluster.firstLeasesEnd = Math.max(cluster.firstLeasesEnd, firstLeaseEnd);
-    timers.set(this.timer, Math.max(this.waitEnd, timers.now) + core.timeoutMs);
+    timers.set(this.timer, Math.max(this.waitEnd, timers.now) + channel.timeoutMs);
     lease.onChange = () => {
       lease.onChange = () => {};
       if (lease.isConfirmed) return this.finish(lease);
-      this.undo = core.release(lease);
+      this.undo = leases.release(lease);
       this.ask();
     };
     leases.add(lease, sentAt);
@@ -128,14 +130,14 @@ export class Acquisition {
 
   /** Even a wait without an end reports a list in which no agent has ever answered. */
   private timeOut(): void {
-    const { problem, wasReached } = this.core.chooser;
+    const { problem, wasReached } = this.leases.channel.chooser;
     if (wasReached && !this.lease) return;
     const text = problem || "the agent has not confirmed the grant";
     this.giveUp(failure("unavailable", `acquire failed: ${text}`));
   }
 
   private finish(result: Lease | Report): void {
-    this.core.timers.clear(this.timer);
+    this.leases.channel.timers.clear(this.timer);
     this.done(result);
   }
 }

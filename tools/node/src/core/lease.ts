@@ -1,6 +1,5 @@
 import type { Call } from "./calls.js";
 import type { Grant, Identity } from "./protocol.js";
-import type { SharedLease } from "./shared.js";
 import type { Timer } from "./timers.js";
 
 // This machine's clock may run 0.1% slower than the agent's.
@@ -40,6 +39,16 @@ export function validityOf(sentAt: number, validMs: number, leaseMs: number): Va
   return { deadline, stopAt: deadline - marginMs, halfAt: (sentAt + deadline) / 2 };
 }
 
+/** A shared lease, as each of its locks sees it. */
+export interface LeaseGroup {
+  join(lease: Lease): void;
+  offer(lease: Lease): void;
+  takeRenewal(lease: Lease): boolean;
+  detach(lease: Lease): void;
+  leave(lease: Lease): void;
+  retain(): () => void;
+}
+
 /** What the client knows about one grant. */
 export class Lease implements Held {
   readonly token: string;
@@ -71,7 +80,7 @@ export class Lease implements Held {
   openCalls = 0;
   /** Those that wait until it is here. */
   readonly blockedCalls = new Set<Call>();
-  shared?: SharedLease;
+  shared?: LeaseGroup;
   readonly timer: Timer;
   /** Called when it is confirmed, and when it first gets a `stopReason`. */
   onChange = (): void => {};

@@ -1,8 +1,8 @@
 import type { Call } from "./calls.js";
-import type { Core } from "./core.js";
+import type { Channel } from "./channel.js";
 import { type Lease, TTL_MIN_MS } from "./lease.js";
 import type { Link } from "./link.js";
-import { CLOSED, duration, type Report, stopReasonOf } from "./protocol.js";
+import { CLOSED, type Done, duration, failure, OK, type Report, stopReasonOf } from "./protocol.js";
 import type { Timer } from "./timers.js";
 
 export const RENEWAL_PAUSE_MS = 50;
@@ -22,11 +22,12 @@ export function renewalTime(now: number, sentAt: number, promiseMs: number): num
 /** Keeps locks valid, and knows until when they are (contract, section 1). */
 export class Leases {
   readonly byToken = new Map<string, Lease>();
-  private readonly due = new Set<Lease>();
+  /** Those that the next flush renews, unless their shared lease does. */
+  readonly due = new Set<Lease>();
   private mayListen = true;
   private readonly listenPause: Timer = { fire: () => { this.mayListen = true; } };
 
-  constructor(private readonly core: Core) {}
+  constructor(readonly channel: Channel, private readonly onNotice: (notice: Report) => void) {}
 
   has(lease: Lease): boolean {
     return this.byToken.get(lease.token) === lease;
@@ -35,14 +36,14 @@ export class Leases {
   add(lease: Lease, sentAt: number): void {
     const { grant } = lease;
     this.byToken.set(lease.token, lease);
-    lease.beginHold(this.core.timers.now);
-    const isFresh = this.core.timers.now - sentAt <= grant.valid_ms / 4;
+    lease.beginHold(this.channel.timers.now);
+    const isFresh = this.channel.timers.now - sentAt <= grant.valid_ms / 4;
     if (grant.must_release || (isFresh && !lease.terms.holdMs)) this.onResult(lease, grant, sentAt);
     else this.review(lease);
   }
 
   remove(lease: Lease): void {
-    const { chooser, timers } = this.core;
+    const { chooser, timers } = this.channel;
     this.byToken.delete(lease.token);
     lease.shared?.leave(lease);
     this.due.delete(lease);
@@ -51,6 +52,31 @@ export class Leases {
     if (this.byToken.size > 0) return;
     chooser.shortestPromiseMs = Infinity;
     chooser.stalls.clear();
+  }
+
+  /** The application has stopped using the lock. The release outlasts `done` if necessary. */
+  release(lease: Lease, heir?: string, done: Done = () => {}): Call | undefined {
+    const { channel, channel: { chooser, timers } } = this;
+    if (!this.has(lease)) {
+      return void done(failure("not-held", "the lock is no longer held"));
+    }
+    const onLetGo = lease.shared?.retain();
+    this.remove(lease);
+    const lost = lease.isConfirmed && (lease.isGone || timers.now >= lease.deadline);
+    // A lock that cannot move must not keep the client from other agents for long.
+    const retryMs = lease.grant.portable ? lease.leaseMs(timers.now) : 0;
+    // A close is no loss, so a minimum hold outlasts the validity of a handle that it has stopped.
+    const isRegular = lease.isConfirmed && !heir && !lease.isLost && !(lost && lease.isRenewed);
+    if (!isRegular || lease.heldUntil <= timers.now) {
+      return channel.giveBack(lease, retryMs, { heir, lost }, (report) => {
+        onLetGo?.();
+        done(report);
+      });
+    }
+    chooser.cluster.pinned.delete(lease.token);
+    const timer: Timer = { fire: () => channel.giveBack(lease, lease.terms.ttlMs, { lost }) };
+    timers.set(timer, lease.heldUntil);
+    done(OK);
   }
 
   /** Tells the application of a loss. The release waits for it, or for the deadline. */
@@ -92,7 +118,7 @@ export class Leases {
   fetch(lease: Lease, at = 0): void {
     lease.isHere = false;
     lease.askAt = at;
-    this.core.timers.set(lease.timer, 0);
+    this.channel.timers.set(lease.timer, 0);
   }
 
   /** Whether the agent in use has those that are still held. If not, the call is resumed later. */
@@ -105,7 +131,7 @@ export class Leases {
 
   /** Does what is due for a lease, and sets its timer. */
   readonly review = (lease: Lease): void => {
-    const { timers, timers: { now } } = this.core;
+    const { timers, timers: { now } } = this.channel;
     if (!this.has(lease)) return;
     const isFinal = lease.isFinal && lease.isConfirmed;
     if (isFinal && lease.isRenewed && now >= lease.stopAt) {
@@ -114,7 +140,7 @@ export class Leases {
     if (lease.isConfirmed && now >= lease.deadline) {
       lease.isGone = true;
       if (lease.isRenewed) this.stop(lease, "it was not renewed before its deadline");
-      return void this.core.release(lease);
+      return void this.release(lease);
     }
     const deadline = lease.isConfirmed ? lease.deadline : Infinity;
     const stopAt = lease.isConfirmed && lease.isRenewed ? lease.stopAt : deadline;
@@ -130,21 +156,35 @@ export class Leases {
 
   onLinkChanged(): void {
     this.mayListen = true;
-    this.core.timers.clear(this.listenPause);
+    this.channel.timers.clear(this.listenPause);
     for (const lease of this.byToken.values()) this.fetch(lease);
   }
 
+  /** Keeps a request for notices open while there are locks. */
+  listen(link: Link): void {
+    if (!this.mayListen || this.byToken.size === 0) return;
+    const { identity, timers } = this.channel;
+    this.mayListen = false;
+    link.ask("notices", { wait: "60s", ...identity }, ({ status, body }) => {
+      timers.set(this.listenPause, timers.now + (status === 200 ? 0 : LISTEN_PAUSE_MS));
+      for (const notice of (body as { notices?: Report[] }).notices ?? []) {
+        const lease = this.byToken.get(notice.token ?? "");
+        this.onNotice(notice);
+        if (!lease) continue;
+        this.heed(lease, notice);
+        if (notice.outcome === "unavailable") this.fetchAlone(lease);
+      }
+    });
+  }
+
   flush(link: Link): void {
-    if (this.mayListen && this.byToken.size > 0) this.listen(link);
-    const { core } = this;
-    for (const lease of this.due) core.shared.join(lease, link);
-    core.shared.flush(link);
+    const { channel } = this;
     const alone = [...this.due].filter((lease) => !lease.shared?.takeRenewal(lease));
     this.due.clear();
     for (const binding of [true, undefined]) {
       let batch: Lease[] = [];
       let bytes = 0;
-      for (const lease of alone.filter((each) => core.binds(each.terms, link) === binding)) {
+      for (const lease of alone.filter((each) => channel.binds(each.terms, link) === binding)) {
         const size = Buffer.byteLength(lease.key);
         if (batch.length === BATCH_LOCKS_MAX || bytes + size > BATCH_BYTES_MAX) {
           this.renew(link, batch, binding);
@@ -158,7 +198,7 @@ export class Leases {
   }
 
   private renew(link: Link, batch: Lease[], binding?: boolean): void {
-    const { chooser, identity, timers: { now } } = this.core;
+    const { chooser, identity, timers: { now } } = this.channel;
     const locks = batch.map((lease) => {
       if (!lease.isConfirmed) lease.beginHold(now);
       // One request can hang at an agent that answers later ones.
@@ -180,7 +220,7 @@ export class Leases {
   }
 
   private onResult(lease: Lease, result: Report, sentAt: number): void {
-    const { chooser, timers: { now } } = this.core;
+    const { chooser, timers: { now } } = this.channel;
     const { outcome, valid_ms: validMs = 0 } = result;
     this.heed(lease, result);
     if (outcome !== "ok") return this.fetch(lease, now + RENEWAL_PAUSE_MS);
@@ -203,22 +243,7 @@ export class Leases {
   }
 
   private resumeCalls(lease: Lease): void {
-    for (const call of lease.blockedCalls) this.core.calls.resume(call);
+    for (const call of lease.blockedCalls) this.channel.calls.resume(call);
     lease.blockedCalls.clear();
-  }
-
-  private listen(link: Link): void {
-    const { identity, shared, timers } = this.core;
-    this.mayListen = false;
-    link.ask("notices", { wait: "60s", ...identity }, ({ status, body }) => {
-      timers.set(this.listenPause, timers.now + (status === 200 ? 0 : LISTEN_PAUSE_MS));
-      for (const notice of (body as { notices?: Report[] }).notices ?? []) {
-        const lease = this.byToken.get(notice.token ?? "");
-        shared.onNotice(notice);
-        if (!lease) continue;
-        this.heed(lease, notice);
-        if (notice.outcome === "unavailable") this.fetchAlone(lease);
-      }
-    });
   }
 }

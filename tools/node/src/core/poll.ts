@@ -1,12 +1,12 @@
 import type { Call } from "./calls.js";
-import type { Core } from "./core.js";
+import type { Channel } from "./channel.js";
 import type { Link } from "./link.js";
 import { type Body, type Done, failure, isTransient } from "./protocol.js";
 import type { Timer } from "./timers.js";
 
 /** A long poll. It outlasts any outage, but fails if it finds no room for the timeout. */
-export function poll(core: Core, route: string, body: Body, done: Done): Call {
-  const { calls, timeoutMs, timers } = core;
+export function poll(channel: Channel, route: string, body: Body, done: Done): Call {
+  const { calls, timeoutMs, timers } = channel;
   let sentOn: Link | undefined;
   let refusedSince = Infinity;
   const timer: Timer = {

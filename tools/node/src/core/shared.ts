@@ -1,8 +1,10 @@
 import { requestGrant } from "./acquisition.js";
 import type { Call } from "./calls.js";
-import type { Core } from "./core.js";
-import { type Held, type Lease, NO_VALIDITY, type Terms, validityOf } from "./lease.js";
-import { RENEWAL_PAUSE_MS, renewalTime } from "./leases.js";
+import type { Channel } from "./channel.js";
+import {
+  type Held, type Lease, type LeaseGroup, NO_VALIDITY, type Terms, validityOf,
+} from "./lease.js";
+import { type Leases, RENEWAL_PAUSE_MS, renewalTime } from "./leases.js";
 import type { Link } from "./link.js";
 import { CLOSED, duration, isTransient, type Reply, type Report } from "./protocol.js";
 import type { Timer } from "./timers.js";
@@ -13,23 +15,9 @@ const DETACH_MAX = 1024;
 
 /** Renews locks with the same terms in one request (contract, section 8). */
 export class SharedLeases {
-  readonly byTerms = new Map<string, SharedLease>();
+  private readonly byTerms = new Map<string, SharedLease>();
 
-  constructor(private readonly core: Core) {}
-
-  /** Is shown each lease that is due. So a lock that ends before then costs nothing here. */
-  join(lease: Lease, link: Link): void {
-    const scope = link.scopeOf(lease.key);
-    const { grant, terms } = lease;
-    const isPlain = !terms.holdMs && lease.renewUntil === Infinity;
-    if (!lease.shared && scope !== undefined && grant.portable && isPlain) {
-      const name = `${terms.ttlMs} ${scope}`;
-      lease.shared = this.byTerms.get(name)
-        ?? new SharedLease(this.core, terms, scope, () => this.byTerms.delete(name));
-      this.byTerms.set(name, lease.shared);
-    }
-    lease.shared?.join(lease);
-  }
+  constructor(private readonly leases: Leases) {}
 
   onNotice(notice: Report): void {
     for (const shared of this.byTerms.values()) shared.onNotice(notice);
@@ -44,7 +32,23 @@ export class SharedLeases {
   }
 
   flush(link: Link): void {
+    for (const lease of this.leases.due) this.join(lease, link);
     for (const shared of this.byTerms.values()) shared.flush(link);
+  }
+
+  /** Is shown each lease that is due. So a lock that ends before then costs nothing here. */
+  private join(lease: Lease, link: Link): void {
+    const scope = link.scopeOf(lease.key);
+    const { grant, terms } = lease;
+    const isPlain = !terms.holdMs && lease.renewUntil === Infinity;
+    if (!lease.shared && scope !== undefined && grant.portable && isPlain) {
+      const name = `${terms.ttlMs} ${scope}`;
+      const shared = this.byTerms.get(name)
+        ?? new SharedLease(this.leases, terms, scope, () => this.byTerms.delete(name));
+      this.byTerms.set(name, shared);
+      lease.shared = shared;
+    }
+    lease.shared?.join(lease);
   }
 }
 
@@ -54,7 +58,8 @@ export class SharedLeases {
  * A lock is renewed alone until a request lists it. Requests are sent when the anchor is due, and
  * earlier only for a full list or after a notice. A response costs nothing for each attached lock.
  */
-export class SharedLease {
+class SharedLease implements LeaseGroup {
+  private readonly channel: Channel;
   private readonly locks = new Set<Lease>();
   private readonly attached = new Set<Lease>();
   /** The locks that the agent has, and that have no open renewal or call. */
@@ -78,16 +83,18 @@ export class SharedLease {
   private readonly timer: Timer = { fire: () => { this.state = "due"; } };
 
   constructor(
-    private readonly core: Core,
+    private readonly leases: Leases,
     private readonly terms: Terms,
     private readonly scope: string,
     private readonly onEnd: () => void,
-  ) {}
+  ) {
+    this.channel = leases.channel;
+  }
 
   join(lease: Lease): void {
     this.locks.add(lease);
     if (this.anchor || this.locks.size < SHARE_FROM) return;
-    if (this.acquireAt <= this.core.timers.now) this.open();
+    if (this.acquireAt <= this.channel.timers.now) this.open();
   }
 
   /** Takes a lock whose latest renewal has succeeded, for the next request. */
@@ -101,7 +108,7 @@ export class SharedLease {
 
   /** Returns whether a lock that is due needs no renewal of its own. */
   takeRenewal(lease: Lease): boolean {
-    const { leases, timers } = this.core;
+    const { channel: { timers }, leases } = this;
     if (this.attached.has(lease)) return true;
     if (this.attaching.has(lease) && timers.now < lease.validity.halfAt) {
       leases.fetch(lease, lease.validity.halfAt);
@@ -117,7 +124,7 @@ export class SharedLease {
     if (!this.attaching.delete(lease) && !this.attached.delete(lease)) return;
     lease.stopInheriting();
     this.detaching.add(lease.token);
-    this.core.leases.fetch(lease);
+    this.leases.fetch(lease);
   }
 
   leave(lease: Lease): void {
@@ -126,7 +133,7 @@ export class SharedLease {
     this.locks.delete(lease);
     if (this.locks.size > 0) return;
     this.end();
-    if (this.acquire) this.core.calls.finish(this.acquire, CLOSED);
+    if (this.acquire) this.channel.calls.finish(this.acquire, CLOSED);
     this.releaseIfUnused();
   }
 
@@ -165,20 +172,20 @@ export class SharedLease {
   }
 
   private open(): void {
-    const { core, core: { timers }, terms } = this;
-    const key = `cachalot lease ${core.random().slice(0, 16)} ${this.scope}`;
+    const { channel, channel: { timers }, leases, terms } = this;
+    const key = `cachalot lease ${channel.random().slice(0, 16)} ${this.scope}`;
     this.acquireAt = Infinity;
-    this.acquire = requestGrant(core, { claim: { key }, terms }, timers.now, (report, sentAt) => {
-      this.acquireAt = timers.now + Math.max(terms.ttlMs, core.timeoutMs);
+    this.acquire = requestGrant(leases, { claim: { key }, terms }, timers.now, (report, sentAt) => {
+      this.acquireAt = timers.now + Math.max(terms.ttlMs, channel.timeoutMs);
       if (report.outcome !== "ok") return;
-      this.anchor = { key, token: report.token as string, identity: core.identity };
+      this.anchor = { key, token: report.token as string, identity: channel.identity };
       this.rest(sentAt, report.valid_ms as number);
       if (report.must_release) this.dissolve();
     });
   }
 
   private renew(link: Link, { key, token, identity }: Held): void {
-    const { chooser, timers, timers: { now } } = this.core;
+    const { chooser, timers, timers: { now } } = this.channel;
     const detach = first(this.detaching, DETACH_MAX);
     const partial = this.detaching.size > DETACH_MAX;
     const attach = partial ? [] : this.listAttachments();
@@ -188,7 +195,7 @@ export class SharedLease {
     chooser.awaitRenewal(this);
     link.ask("renew-shared", {
       key, token, ...identity, ttl: duration(this.terms.ttlMs), number: ++this.number,
-      release_on_disconnect: this.core.binds(this.terms, link),
+      release_on_disconnect: this.channel.binds(this.terms, link),
       attach: attach.map((lease) => lease.token), detach, partial,
     }, (reply) => {
       if (!isTransient(reply)) chooser.stalls.delete(this);
@@ -204,12 +211,12 @@ export class SharedLease {
       ready.delete(lease);
       if (lease.isRenewed && lease.isHere) attaching.add(lease);
     }
-    if (attaching.size < ATTACH_MAX) this.hadRoomAt = this.core.timers.now;
+    if (attaching.size < ATTACH_MAX) this.hadRoomAt = this.channel.timers.now;
     return [...attaching];
   }
 
   private onReply(reply: Reply, sentAt: number, partial: boolean): void {
-    const { leases, timers } = this.core;
+    const { channel: { timers }, leases } = this;
     const { missing = [], valid_ms: validMs } = reply.body as Report & { missing?: Report[] };
     for (const report of missing) {
       const lease = leases.byToken.get(report.token as string);
@@ -228,7 +235,7 @@ export class SharedLease {
   }
 
   private extend(sentAt: number, validMs: number): void {
-    const { attached, attaching, core: { leases, timers }, validity } = this;
+    const { attached, attaching, channel: { timers }, leases, validity } = this;
     const { deadline } = validityOf(sentAt, validMs, this.terms.ttlMs);
     // A shorter promise ends no earlier one, and a late one revives no lock.
     if (deadline < validity.deadline || timers.now >= validity.stopAt) {
@@ -248,7 +255,7 @@ export class SharedLease {
   }
 
   private rest(sentAt: number, validMs: number): void {
-    const { timers } = this.core;
+    const { timers } = this.channel;
     Object.assign(this.validity, validityOf(sentAt, validMs, this.terms.ttlMs));
     this.state = "idle";
     timers.set(this.timer, renewalTime(timers.now, sentAt, Math.min(validMs, this.terms.ttlMs)));
@@ -259,7 +266,7 @@ export class SharedLease {
     this.end();
     for (const lease of this.locks) {
       if (this.attached.has(lease) || this.attaching.has(lease)) {
-        this.core.leases.heed(lease, order);
+        this.leases.heed(lease, order);
       } else {
         this.leave(lease);
       }
@@ -273,13 +280,13 @@ export class SharedLease {
   private end(): void {
     if (this.state !== "ended") this.onEnd();
     this.state = "ended";
-    this.core.chooser.stalls.delete(this);
-    this.core.timers.clear(this.timer);
+    this.channel.chooser.stalls.delete(this);
+    this.channel.timers.clear(this.timer);
   }
 
   private releaseIfUnused(): void {
     if (!this.anchor || this.locks.size + this.leaving > 0) return;
-    this.core.giveBack(this.anchor, this.terms.ttlMs);
+    this.channel.giveBack(this.anchor, this.terms.ttlMs);
     this.anchor = undefined;
   }
 }

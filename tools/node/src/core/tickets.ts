@@ -1,7 +1,8 @@
 import { Acquisition, type Claim } from "./acquisition.js";
 import type { Call, Request } from "./calls.js";
-import type { Core } from "./core.js";
+import type { Channel } from "./channel.js";
 import { type Held, Lease, type Terms } from "./lease.js";
+import type { Leases } from "./leases.js";
 import type { Link } from "./link.js";
 import {
   type Body, type Done, duration, failure, type GiveUp, isTransient, OK, PROMISE_MAX_MS,
@@ -11,37 +12,38 @@ import {
 // Passes a lock to another process (contract, rules 7.3 and 7.4).
 
 /** Leaves the lock held for `ttlMs` under a new secret, or else releases it. */
-export function detach(core: Core, lease: Lease, ttlMs: number, done: Done): void {
-  if (!core.leases.has(lease) || lease.stopReason !== undefined) {
-    core.release(lease);
+export function detach(leases: Leases, lease: Lease, ttlMs: number, done: Done): void {
+  const { channel } = leases;
+  if (!leases.has(lease) || lease.stopReason !== undefined) {
+    leases.release(lease);
     return done(failure("not-held", `"${lease.key}" is no longer held`));
   }
   const onLetGo = lease.shared?.retain();
-  core.leases.remove(lease);
-  const answerBy = core.timers.now + core.timeoutMs;
+  leases.remove(lease);
+  const answerBy = channel.timers.now + channel.timeoutMs;
   const ttl = duration(ttlMs);
   const end = (report: Report, renamed?: Held): void => {
-    if (report.outcome === "ok") core.chooser.cluster.pinned.delete(lease.token);
-    else releaseEither(core, lease, renamed, Math.max(ttlMs, lease.terms.ttlMs));
+    if (report.outcome === "ok") channel.chooser.cluster.pinned.delete(lease.token);
+    else releaseEither(channel, lease, renamed, Math.max(ttlMs, lease.terms.ttlMs));
     onLetGo?.();
     done(report);
   };
   const unbind = (): void => {
     let isBound: true | undefined;
     const fields = (link: Link): Body =>
-      ({ ttl, release_on_disconnect: isBound = core.binds(lease.terms, link) });
-    send(core, "renew", lease, fields, { answerBy, done(renewed) {
+      ({ ttl, release_on_disconnect: isBound = channel.binds(lease.terms, link) });
+    send(channel, "renew", lease, fields, { answerBy, done(renewed) {
       if (renewed.outcome !== "ok" || !isBound) return onUnbound(renewed);
       // `not-held`: the connection has changed since the renewal.
-      send(core, "detach", lease, () => ({}), {
+      send(channel, "detach", lease, () => ({}), {
         answerBy, done: (report) => report.outcome === "not-held" ? unbind() : onUnbound(report),
       });
     } });
   };
   const onUnbound: Done = (report) => {
     if (report.outcome !== "ok" || !lease.grant.portable) return end(report);
-    const change = new SecretChange(lease, core.random());
-    change.send(core, () => ({ ttl }), { answerBy, done(changed) {
+    const change = new SecretChange(lease, channel.random());
+    change.send(channel, () => ({ ttl }), { answerBy, done(changed) {
       if (changed.outcome === "ok") lease.identity = change.result.identity;
       end(changed, change.result);
     } });
@@ -49,15 +51,12 @@ export function detach(core: Core, lease: Lease, ttlMs: number, done: Done): voi
   unbind();
 }
 
-/** Replaces a detached grant by a new one, whose token fences the other process off. */
-export function adopt(
-  core: Core, former: Held, claim: Claim, terms: Terms, done: Done<Lease | Report>,
-): GiveUp {
-  return new Adoption(core, former, claim, terms, done).giveUp;
-}
+/** By token, in their order. Only the first of each runs (contract, rule 7.4). */
+export type Adoptions = Map<string, Set<Adoption>>;
 
 /** One adoption. After a failure, it lasts until the ticket works again. */
 export class Adoption {
+  private readonly channel: Channel;
   private readonly queue: Set<Adoption>;
   private readonly change: SecretChange;
   /** Keeps the former grant for as long as a copy of the acquire may take. */
@@ -67,15 +66,17 @@ export class Adoption {
   private acquisition?: Acquisition;
 
   constructor(
-    private readonly core: Core, private readonly former: Held, private readonly claim: Claim,
+    private readonly leases: Leases, private readonly adoptions: Adoptions,
+    private readonly former: Held, private readonly claim: Claim,
     private readonly terms: Terms, private readonly done: Done<Lease | Report>,
   ) {
-    const { adoptions, calls, timeoutMs, timers } = core;
+    const channel = this.channel = leases.channel;
+    const { calls, timeoutMs, timers } = channel;
     this.queue = adoptions.get(former.token) ?? new Set();
     adoptions.set(former.token, this.queue.add(this));
-    this.change = new SecretChange(former, core.random());
+    this.change = new SecretChange(former, channel.random());
     this.lease = { ttl: duration(Math.min(Math.max(terms.ttlMs, timeoutMs), PROMISE_MAX_MS)) };
-    this.renewal = this.change.send(core, () => this.first === this ? this.lease : undefined, {
+    this.renewal = this.change.send(channel, () => this.first === this ? this.lease : undefined, {
       answerBy: timers.now + timeoutMs,
       done: (report, call) => {
         if (report.outcome === "ok") return this.acquire();
@@ -88,7 +89,7 @@ export class Adoption {
 
   readonly giveUp: GiveUp = (report) => {
     if (this.acquisition) this.acquisition.giveUp(report);
-    else if (this.renewal.request.afterwards) this.core.calls.finish(this.renewal, report);
+    else if (this.renewal.request.afterwards) this.channel.calls.finish(this.renewal, report);
   };
 
   private get first(): Adoption | undefined {
@@ -96,9 +97,9 @@ export class Adoption {
   }
 
   private acquire(): void {
-    const { change, core, core: { calls } } = this;
-    if (!change.isUnsupported) this.renewedOn = core.chooser.active;
-    this.acquisition = new Acquisition(core, {
+    const { change, channel, channel: { calls } } = this;
+    if (!change.isUnsupported) this.renewedOn = channel.chooser.active;
+    this.acquisition = new Acquisition(this.leases, {
       claim: { ...this.claim, holding: [this.former.token] },
       terms: this.terms,
       isReady: (link, resume) => {
@@ -120,11 +121,11 @@ export class Adoption {
   }
 
   private moveHere(resume: () => void): void {
-    const { core } = this;
-    this.renewal = send(core, "renew", this.change.result, () => this.lease, {
+    const { channel } = this;
+    this.renewal = send(channel, "renew", this.change.result, () => this.lease, {
       answerBy: Infinity,
       done: (report) => {
-        this.renewedOn = core.chooser.active;
+        this.renewedOn = channel.chooser.active;
         if (report.outcome === "ok") resume();
         else this.acquisition?.giveUp(report);
       },
@@ -143,24 +144,24 @@ export class Adoption {
 
   /** Gives the former grant the ticket's secret again, or else releases it. */
   private restore(): void {
-    const { change, core, former } = this;
+    const { change, channel, former } = this;
     const { secret } = former.identity;
     if (secret === undefined && !change.isUnsupported) return this.release();
     const fields = { new_secret: change.isUnsupported ? undefined : secret };
-    send(core, "renew", change.result, () => fields, {
+    send(channel, "renew", change.result, () => fields, {
       lane: "clean-up",
-      answerBy: core.timers.now + PROMISE_MAX_MS,
+      answerBy: channel.timers.now + PROMISE_MAX_MS,
       done: ({ outcome }) => outcome === "ok" ? this.end() : this.release(former),
     });
   }
 
   private release(otherwise?: Held): void {
-    releaseEither(this.core, this.change.result, otherwise, PROMISE_MAX_MS);
+    releaseEither(this.channel, this.change.result, otherwise, PROMISE_MAX_MS);
     this.end();
   }
 
   private end(): void {
-    const { adoptions, calls } = this.core;
+    const { adoptions, channel: { calls } } = this;
     const wasFirst = this.first === this;
     this.queue.delete(this);
     if (!this.first) adoptions.delete(this.former.token);
@@ -181,12 +182,12 @@ class SecretChange {
     return this.isUnsupported ? held : { key, token, identity: { ...identity, secret } };
   }
 
-  send(core: Core, fields: () => Body | undefined, step: Step): Call {
+  send(channel: Channel, fields: () => Body | undefined, step: Step): Call {
     const body = (): Body | undefined => {
       const others = fields();
       return others && { ...others, new_secret: this.secret };
     };
-    return send(core, "renew", this.held, body, {
+    return send(channel, "renew", this.held, body, {
       ...step,
       retries: (reply) => {
         this.isUnsupported = reply.status === 400;
@@ -200,18 +201,20 @@ class SecretChange {
 type Step = Pick<Request, "answerBy" | "done"> & Partial<Request>;
 
 /** Releases a grant that has one of two secrets. */
-function releaseEither(core: Core, held: Held, other: Held | undefined, retryMs: number): void {
-  core.giveBack(held, retryMs).onEnd = ({ outcome }) => {
-    if (other && outcome === "not-held") core.giveBack(other, retryMs);
+function releaseEither(
+  channel: Channel, held: Held, other: Held | undefined, retryMs: number,
+): void {
+  channel.giveBack(held, retryMs).onEnd = ({ outcome }) => {
+    if (other && outcome === "not-held") channel.giveBack(other, retryMs);
   };
 }
 
 /** A revocation fails the step. Without `fields`, the call rests until it is resumed. */
 function send(
-  core: Core, route: string, held: Held, fields: (link: Link) => Body | undefined, step: Step,
+  channel: Channel, route: string, held: Held, fields: (link: Link) => Body | undefined, step: Step,
 ): Call {
   const { key, token, identity } = held;
-  return core.calls.begin({
+  return channel.calls.begin({
     route, lane: "prompt", effect: "repeatable", decisive: ["not-held"], ...step,
     body(link) {
       const others = fields(link);
