@@ -30,3 +30,13 @@ room_tests(
     },
     deps = [":source_tree"],
 )
+
+sh_test(
+    name = "import_cycles_test",
+    size = "small",
+    srcs = ["import_cycles_test.py"],
+    data = [
+        "//tools/node",
+        "//tools/python",
+    ],
+)
