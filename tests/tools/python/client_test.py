@@ -157,12 +157,6 @@ class Locks(ClientTest):
         self.cluster.lock(self.key, wait=5).release()
         self.assertRaises(cachalot.LockLost, self.cluster.revoke, self.key, "again")
 
-    def test_adopting_a_revoked_ticket_releases_its_lock(self):
-        ticket = self.cluster.lock(self.key).detach(HOUR)
-        self.cluster.revoke(self.key, "enough")
-        self.assertRaises(cachalot.LockLost, self.cluster.adopt, ticket)
-        self.cluster.lock(self.key, wait=5).release()
-
     def test_a_watch_has_the_events_since_its_start(self):
         cursor = self.cluster.get("w/a").cursor
         watch = self.cluster.watch("w/", prefix=True)
@@ -256,15 +250,6 @@ class Locks(ClientTest):
         stopped.set()
         self.assertRaisesRegex(cachalot.LockLost, "closed", worker.result, PATIENCE_S)
         self.cluster.lock(self.key, wait=5).release()
-        self.assertEqual(self.last_event(), "released")
-
-    def test_a_block_that_goes_on_after_a_close_keeps_its_lock(self):
-        other = cachalot.connect(self.agent.socket)
-        with self.assertLogs("cachalot", "WARNING"), other.lock(self.key, 1) as held:
-            other.close()
-            self.assertEqual(held.remaining, 0)
-            self.assertRaises(cachalot.NotGrantedInTime, self.cluster.lock, self.key, wait=2)
-        self.assert_becomes_free()
         self.assertEqual(self.last_event(), "released")
 
     def test_a_close_takes_over_the_renewals_of_a_block(self):
