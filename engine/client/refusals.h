@@ -11,6 +11,8 @@ namespace cachalot {
 inline constexpr char kOtherOwnerText[] =
     "the idempotency key is in use by a request with another owner; use a new "
     "key for each acquire";
+inline constexpr char kNoAnswerInTimeText[] =
+    "no answer came in time; it may have happened, or may yet";
 
 // Why requests are refused, for people.
 

@@ -9,6 +9,7 @@ TIDY_GROUPS = {
     "engine": [
         "//engine/agent:agent",
         "//engine/base:base",
+        "//engine/client:client",
         "//engine/consensus:consensus",
         "//engine/core:core",
         "//engine/holder:holder",

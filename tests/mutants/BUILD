@@ -35,29 +35,33 @@ mutants(
             "//engine/agent:ownership.cc": ["job_released_by_another_client"],
             "//engine/birth:majority_watch.cc": ["lost_majority_not_reported"],
             "//engine/birth:witness.cc": ["unsaved_promise_witnessed"],
-            "//engine/client:client.cc": [
+            "//engine/client:client.cc": ["locks_taken_into_the_next_session"],
+            "//engine/client:client_session.cc": [
                 "belief_from_the_arrival_of_the_answer",
                 "keep_alive_comes_late",
-                "locks_taken_into_the_next_session",
-                "opening_counts_from_its_last_sending",
-                "renewal_counts_from_its_last_sending",
-                "waiter_is_not_answered",
-            ],
-            "//engine/client:client_belief.cc": [
-                "belief_for_the_whole_ttl",
                 "lease_earned_by_a_later_keep_alive",
-                "lease_from_the_arrival_of_the_grant",
+                "opening_counts_from_its_last_sending",
+            ],
+            "//engine/client:held_grants.cc": [
                 "loss_sent_as_a_release",
                 "move_reported_as_revocation",
                 "portable_grant_released_by_its_node",
+            ],
+            "//engine/client:lease_validity.cc": [
+                "belief_for_the_whole_ttl",
                 "promise_for_the_whole_lease",
             ],
-            "//engine/client:client_requests.cc": [
-                "abandoned_request_not_withdrawn",
+            "//engine/client:lock_requests.cc": [
+                "lease_from_the_arrival_of_the_grant",
                 "release_before_belief_ends",
-                "unknown_answered_once_more",
                 "wait_ends_early",
             ],
+            "//engine/client:outstanding_requests.cc": [
+                "abandoned_request_not_withdrawn",
+                "renewal_counts_from_its_last_sending",
+                "waiter_is_not_answered",
+            ],
+            "//engine/client:unanswered.cc": ["unknown_answered_once_more"],
             "//engine/consensus:consensus.cc": [
                 "snapshot_with_a_later_configuration",
                 "snapshot_without_configuration",
@@ -240,29 +244,25 @@ mutants(
             "//engine/birth:survivors.cc": ["founded_before_most_gave_up"],
         },
         "//tests/engine/client:belief_test": {
-            "//engine/client:client.cc": [
+            "//engine/client:client.cc": ["each_lost_lock_released_by_itself"],
+            "//engine/client:client_session.cc": ["session_closed_before_all_are_told"],
+            "//engine/client:held_grants.cc": ["all_locks_lost_in_one_step"],
+            "//engine/client:lock_requests.cc": [
                 "late_renewal_not_told",
                 "refusal_gives_the_lock_back",
                 "refused_renewal_keeps_the_lock",
-                "session_closed_before_all_are_told",
-            ],
-            "//engine/client:client_belief.cc": [
-                "all_locks_lost_in_one_step",
-                "each_lost_lock_released_by_itself",
             ],
         },
         "//tests/engine/client:client_requests_test": {
-            "//engine/client:client.cc": [
-                "all_sent_again_at_once",
-                "withdrawal_waits_for_itself",
-            ],
-            "//engine/client:client_requests.cc": ["release_refused_for_what_is_open"],
+            "//engine/client:client.cc": ["release_refused_for_what_is_open"],
+            "//engine/client:outstanding_requests.cc": ["withdrawal_waits_for_itself"],
+            "//engine/client:retry_window.cc": ["all_sent_again_at_once"],
         },
         "//tests/engine/client:portable_client_test": {
-            "//engine/client:client_belief.cc": ["lent_lock_given_back"],
-            "//engine/client:client_requests.cc": [
+            "//engine/client:client.cc": ["releases_elsewhere_without_bound"],
+            "//engine/client:held_grants.cc": ["lent_lock_given_back"],
+            "//engine/client:unanswered.cc": [
                 "held_answered_while_queued",
-                "releases_elsewhere_without_bound",
                 "withdrawal_ends_with_its_session",
             ],
         },
@@ -417,7 +417,7 @@ mutants(
         },
         "//tests/engine/node:births_test": {
             "//engine/birth:birth.cc": ["quarantine_by_minority"],
-            "//engine/client:client.cc": ["session_without_its_token_floor"],
+            "//engine/client:client_session.cc": ["session_without_its_token_floor"],
             "//engine/locks:lock_table.cc": ["no_quarantine"],
             "//engine/lifecycle:bootstrap.cc": [
                 "birth_never_given_up",
