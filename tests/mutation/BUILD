@@ -1,23 +1,8 @@
 load("//tests:stages.bzl", "SECOND_STAGE")
 load("//tools/build:room.bzl", "room")
+load(":folders.bzl", "MUTATED")
 
 # Generated mutants of the engine. See README.md.
-
-_FOLDERS = [
-    "agent",
-    "birth",
-    "client",
-    "consensus",
-    "core",
-    "holder",
-    "legacy",
-    "lifecycle",
-    "locks",
-    "membership",
-    "node",
-    "requests",
-    "storage",
-]
 
 _PROGRAMS = {
     "budget_tests": "//tests/engine/budget:tests_body",
@@ -52,7 +37,7 @@ room(name = "switches")
         "python.sh",
         "sites.py",
     ],
-) for index, folder in enumerate(_FOLDERS)]
+) for index, folder in enumerate(MUTATED)]
 
 [cc_library(
     name = folder,
@@ -75,17 +60,17 @@ room(name = "switches")
         "//tools/build:common_headers",
     ],
     alwayslink = True,
-) for folder in _FOLDERS]
+) for folder in MUTATED]
 
 # The copies define every symbol first, so the linker leaves the originals out.
 [cc_binary(
     name = name,
     testonly = True,
     tags = ["manual"],
-    deps = _FOLDERS + [body],
+    deps = MUTATED + [body],
 ) for name, body in _PROGRAMS.items()]
 
-_FILES = glob(["*.py"]) + _PROGRAMS.keys() + [folder + "_mutants.json" for folder in _FOLDERS]
+_FILES = glob(["*.py"]) + _PROGRAMS.keys() + [folder + "_mutants.json" for folder in MUTATED]
 
 sh_binary(
     name = "mutation",

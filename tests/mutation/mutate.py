@@ -49,7 +49,7 @@ def choose(parser: argparse.ArgumentParser, options: argparse.Namespace) -> list
     for path in options.paths:
         found = selection.below(mutants, pathlib.Path(os.path.relpath(_TREE / path, _TREE)))
         if not found:
-            parser.error(f"{path} has no mutants; tests/mutation/BUILD lists the folders that do")
+            parser.error(f"{path} has no mutants; see tests/mutation/folders.bzl")
         chosen.update(found)
     mutants = [one for one in mutants if one in chosen and one.kind in (options.kind or KINDS)]
     if options.diff:

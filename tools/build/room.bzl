@@ -1,6 +1,7 @@
 """A folder as one library that is compiled in one or a few translation units."""
 
 load("//tests/lint:tidy.bzl", "new_files", "tidy_test")
+load("//tests/mutation:folders.bzl", "check_is_mutated")
 
 # Every room may use these. //tests/purity limits them for engine/ and sim/.
 ABSEIL = ["@com_google_absl//absl/" + name for name in [
@@ -169,6 +170,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
         hdrs = native.glob(["*.h"], exclude = exclude)
 
     package = native.package_name()
+    check_is_mutated(package)
 
     # For the public headers and for mutants, which are copies of these files.
     native.exports_files(native.glob(["*.cc", "*.h"]))
