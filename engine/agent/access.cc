@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "engine/types/features.h"
 
 namespace cachalot {
@@ -24,71 +25,60 @@ bool AccessRule::Allows(absl::Span<const std::string> names,
          });
 }
 
-std::vector<Need> NeedsOf(const LocalRequest& request) {
-  using enum LocalOperation;
-  switch (request.operation) {
-    case kAcquire:
-    case kRenew:
-    case kRenewShared:
-    case kRelease:
-    case kKeep:
-    case kCheck:
-    case kAwaitLoss:
-    case kAwaitRevocation:
-    case kSetValue: {
-      std::vector<Need> needs = {{Right::kAcquire, {request.lock.key}}};
-      for (const KeyDemand& other : request.lock.also) {
-        needs.push_back({Right::kAcquire, {other.key}});
-      }
-      for (Need& need : needs) {
-        if (need.keys.text == kUpgradeHoldKey)
-          need = {Right::kAdminister, {"", true}};
-        // It stands for all locks that can be attached to it.
-        if (const auto scope = ScopeOfAnchor(need.keys.text))
-          need.keys = {absl::StrCat(*scope), true};
-      }
-      return needs;
+namespace {
+
+Need NeedToHold(absl::string_view key) {
+  if (key == kUpgradeHoldKey) return {Right::kAdminister, {"", true}};
+  // An anchor stands for all locks that can be attached to it.
+  if (const auto scope = ScopeOfAnchor(key))
+    return {Right::kAcquire, {absl::StrCat(*scope), true}};
+  return {Right::kAcquire, {std::string(key)}};
+}
+
+}  // namespace
+
+std::vector<Need> NeedsOf(const ClientRequest& request) {
+  const absl::string_view key = request.key();
+  const auto hold = [key](const std::vector<KeyDemand>& also) {
+    std::vector<Need> needs = {NeedToHold(key)};
+    for (const KeyDemand& other : also) {
+      needs.push_back(NeedToHold(other.key));
     }
-    case kGet:
-    case kVerify:
-    case kListWaiters:
-      return {{Right::kRead, {request.lock.key}}};
-    case kWatch:
-      return {{Right::kRead, {request.lock.key, request.is_prefix}}};
-    case kListLocks:
-      return {{Right::kRead, {request.list.prefix, true}}};
-    case kBackup:
-      // Without values it tells no more than the status.
-      if (!request.is_local) return {};
-      return {{Right::kRead, {"", true}}};
-    case kRevoke:
-      return {{Right::kForce, {request.lock.key}}};
-    case kAwaitNotices:
-    case kRenewMany:  // each of its locks is a request of its own
-    case kWithdraw:
-    case kListMembers:
-    case kStatus:
-      return {};
-    case kLeave:
-    case kTransferLeader:
-    case kKick:
-    case kStop:
-    case kRecover:
-    case kDissolve:
-    case kRaiseTokens:
-    case kEndQuarantine:
-    case kFinalizeUpgrade:
-      break;
+    return needs;
+  };
+  if (const auto* const acquire = request.as<AcquireLock>())
+    return hold(acquire->lock.also);
+  if (const auto* const cancel = request.as<CancelAcquire>())
+    return hold(cancel->also);
+  if (const auto* const grant = request.as<GrantRequest>())
+    return hold(grant->also);
+  if (request.is<PassLock>()) return hold({});
+  if (request.is<GetRequest, VerifyToken, ListWaitersRequest>())
+    return {{Right::kRead, {std::string(key)}}};
+  if (const auto* const watch = request.as<WatchRequest>())
+    return {{Right::kRead, {watch->key, watch->is_prefix}}};
+  if (const auto* const list = request.as<ListLocksRequest>())
+    return {{Right::kRead, {list->prefix, true}}};
+  if (const auto* const backup = request.as<BackupRequest>()) {
+    // Without values it tells no more than the status.
+    if (!backup->with_values) return {};
+    return {{Right::kRead, {"", true}}};
   }
+  if (request.is<RevokeRequest>()) return {{Right::kForce, {std::string(key)}}};
+  // Each lock of a batch is a request of its own.
+  if (request.is<RenewBatch, AwaitNotices, WithdrawWait, ListMembersRequest,
+                 StatusRequest>()) {
+    return {};
+  }
+  // So a new kind of request is for administrators until it is listed above.
   return {{Right::kAdminister, {"", true}}};
 }
 
-std::string FindDenial(LocalRequest& request,
+std::string FindDenial(ClientRequest& request,
                        absl::FunctionRef<std::string(const Need&)> deny) {
-  for (LeaseRequest& lease : request.leases) {
-    lease.denial =
-        deny(NeedsOf({.operation = LocalOperation::kRenew, .lock = {lease.key}})
-                 .front());
+  if (auto* const batch = request.as<RenewBatch>()) {
+    for (LeaseRequest& lease : batch->leases)
+      lease.denial = deny(NeedToHold(lease.key));
   }
   for (const Need& need : NeedsOf(request)) {
     if (std::string denial = deny(need); !denial.empty()) return denial;

@@ -9,7 +9,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
-#include "engine/agent/protocol.h"
+#include "engine/agent/client_request.h"
 
 namespace cachalot {
 
@@ -37,12 +37,12 @@ struct AccessRule {
   bool Allows(absl::Span<const std::string> names, const Need& need) const;
 };
 
-std::vector<Need> NeedsOf(const LocalRequest& request);
+std::vector<Need> NeedsOf(const ClientRequest& request);
 
 // Returns the first denial of what `request` needs; empty if it is allowed.
 // Sets LeaseRequest::denial. `deny` returns an empty text for what a rule
 // allows.
-std::string FindDenial(LocalRequest& request,
+std::string FindDenial(ClientRequest& request,
                        absl::FunctionRef<std::string(const Need&)> deny);
 
 }  // namespace cachalot

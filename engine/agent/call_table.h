@@ -61,7 +61,7 @@ struct NodeCall {
   bool is_queued = false;  // in its lane, or deferred
   // A renewal that goes to the node as a move, since its grant was attached.
   bool takes_back = false;
-  std::string background_key;  // AcquireLock::background_key
+  std::string background_key;  // the idempotency key, if in the background
   // Of an acquire in the background: the connection whose lifeline ends it.
   ConnectionId lifeline;
   struct Shared {

@@ -34,7 +34,7 @@ struct ClientConnection {
   FastInstant heard_at;  // when it was opened, or its last request arrived
 
   size_t calls = 0;
-  // Its acquires and watches, by LocalRequest::id.
+  // Its acquires and watches, by ClientRequest::id.
   ChunkedMap<uint64_t, RequestId> waits;
   ChunkedMap<RequestId, std::monostate> background;  // see NodeCall::lifeline
   ChunkedMap<FencingToken, std::monostate> bound;

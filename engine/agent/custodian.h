@@ -75,6 +75,7 @@ class Custodian {
   // The process at the other end of this local connection may be a proxy.
   void OnProxied(ConnectionId id) { clients_.Find(id)->is_direct = false; }
   // The driver has applied the access rules.
+  // REQUIRES: !request.is_for_driver().
   void OnRequest(const Now& now, ConnectionId id, ClientRequest&& request);
   // The driver answers a request of this client itself. See
   // ClientConnection::greets.

@@ -30,7 +30,11 @@ void Custodian::OnRequest(const Now& now, ConnectionId id,
                    .is_trusted =
                        id == kEmbedder ||
                        (trusts_local_users_ && !client->identity.is_remote())}};
-  std::visit([&](auto& what) { Serve(asking, std::move(what)); }, request.what);
+  std::visit(Overloaded{[&](auto& what) { Serve(asking, std::move(what)); },
+                        [](DriverRequest&) {
+                          CHECK(false) << "the driver answers this";
+                        }},
+             request.what);
   clients_.Settle(*client, shares_);
 }
 
@@ -160,15 +164,16 @@ bool Custodian::AdmitAcquire(const Asking& asking, const AcquireLock& request) {
                      "\" holds or has requested ", owned->second,
                      " locks here, which is the limit for one owner"));
   }
-  return !request.background_key.empty() || AdmitWait(asking);
+  return request.in_background || AdmitWait(asking);
 }
 
 void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
+  request.terms.attempt = request.attempt();
   const GrantTerms& terms = request.terms = Complete(asking, request.terms);
   // A retry replaces its earlier copy, so it takes no more of a share.
   const bool replaces = calls_.Copies(terms.holder, terms.attempt).size() == 1;
   const bool is_try = !replaces && MayTryPastShare(asking, request);
-  if (is_try) request.background_key.clear();
+  if (is_try) request.in_background = false;
   if (!AdmitAcquire(asking, request)) return;
   if (terms.attempt != 0 && AnswerRetry(asking, request)) return;
   if (!replaces &&
@@ -180,10 +185,10 @@ void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
   call.terms = terms;
   if (is_try)
     call.denied_wait = std::exchange(request.lock.wait, absl::ZeroDuration());
-  if (!request.background_key.empty()) {
+  if (request.in_background) {
     replies_.Send(call.to,
                   {.answer = {.outcome = Outcome::kOk}, .is_queued = true});
-    call.background_key = std::move(request.background_key);
+    call.background_key = std::move(request.idempotency_key);
     call.connection = call.to.connection = ConnectionId();
     if (asking.client.has_lifeline) call.lifeline = asking.client.id;
   }
@@ -263,7 +268,7 @@ void Custodian::Serve(const Asking& asking, const WithdrawWait& request) {
 
 void Custodian::Serve(const Asking& asking, CancelAcquire&& request) {
   const uint64_t holder = asking.claimant.holder;
-  const uint64_t attempt = request.attempt;
+  const uint64_t attempt = request.attempt();
   for (const RequestId copy : calls_.Copies(holder, attempt)) {
     if (calls_.at(copy).key == request.key) calls_.Withdraw(copy);
   }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/agent/client_request.h"
 #include "engine/base/boxed.h"
 #include "engine/types/ids.h"
 #include "engine/types/lock_event.h"
@@ -81,15 +82,7 @@ inline constexpr size_t kReportsPerReplyMax =
 inline constexpr size_t kScopesMax = 16;
 inline constexpr size_t kScopeBytesMax = 256;
 
-// One lock of a kRenewMany.
-struct LeaseRequest {
-  std::string key;
-  FencingToken token;
-  absl::Duration ttl;
-  std::string denial;  // set by the agent's driver: why it is not allowed
-};
-
-// What a program asks of the agent on its machine.
+// A ClientRequest with the fields of the released formats, for their codecs.
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): ordered by subject
 struct LocalRequest {
   // Chosen by the program, for its reply. Not used twice at a time on one
@@ -173,6 +166,11 @@ struct LocalRequest {
   uint64_t new_secret = 0;
   Boxed<SharedRenewal> shared;  // kRenewShared
 };
+
+// Drops the fields that the operation does not use. `refusal` and
+// `has_lifeline` are left to the connection.
+ClientRequest ToClientRequest(LocalRequest&& request);
+LocalRequest ToLocalRequest(ClientRequest&& request);
 
 // What a client needs to choose an agent.
 struct Greeting {

@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/agent/client_request.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -67,10 +68,9 @@ void AgentChooser::OnConnected(FastInstant now, LinkId id, LinkFacts facts,
 void AgentChooser::Greet(FastInstant now, Link& link, HolderOutput& out) {
   link.awaits_greeting = true;
   link.greeted_at = now;
-  out.sends.push_back({link.id,
-                       {.id = kGreetingId,
-                        .operation = LocalOperation::kStatus,
-                        .is_greeting = true}});
+  out.sends.push_back(
+      {link.id,
+       {.id = kGreetingId, .what = StatusRequest(), .is_greeting = true}});
 }
 
 void AgentChooser::OnDisconnected(FastInstant now, LinkId id,

@@ -38,7 +38,7 @@ struct LinkLimits {
 // found a better one (README.md, H5).
 class AgentChooser {
  public:
-  // LocalRequest::id of its greetings. The holder's other ids are higher.
+  // ClientRequest::id of its greetings. The holder's other ids are higher.
   static constexpr uint64_t kGreetingId = uint64_t{1} << 62;
   static constexpr size_t kLinksPerAgentMax = 3;
 
@@ -102,7 +102,7 @@ class AgentChooser {
     return pin_.is_known() && link.greeting.has_value() &&
            link.greeting->cluster.IsNone();
   }
-  // LocalRequest::first_caller for `link`.
+  // ClientRequest::first_caller for `link`.
   std::string FirstCaller(const Link& link) const;
   // Whether each agent has been tried, and none is in use.
   bool is_unreachable() const {

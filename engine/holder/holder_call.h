@@ -3,12 +3,10 @@
 
 #include <cstdint>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/agent/protocol.h"
-#include "engine/base/boxed.h"
+#include "engine/agent/client_request.h"
 #include "engine/types/instant.h"
 #include "engine/types/request.h"
 
@@ -17,33 +15,12 @@ namespace cachalot {
 // A request of a LeaseHolder until it has been answered, or a release until it
 // is done.
 struct HolderCall {
-  struct Acquire {
-    AcquireRequest lock;
-    std::string idempotency_key;         // a script's has none
-    FencingToken granted;                // and not yet confirmed
-    std::vector<FencingToken> given_up;  // grants of its earlier copies
-  };
-  struct Cancel {
-    Acquire acquire;
-  };
-  struct Release {
-    ReleaseRequest body;
-    bool is_portable = false;
-  };
-  struct Write {
-    SetValueRequest body;
-    bool is_portable = false;
-  };
-  // Names a lock that another process has acquired. It is sent as it is.
-  struct Foreign {
-    Boxed<LocalRequest> body;
-  };
-  // Any other Request concerns no lock of the holder.
-  using What = std::variant<Acquire, Cancel, Release, Write, RenewRequest,
-                            Foreign, Request>;
-
-  What what;
-  FastInstant wait_end;  // of an acquire or a watch
+  ClientRequest request;  // each attempt sends a copy of it
+  // It names a lock that another process has acquired, and is sent as it is.
+  bool is_foreign = false;
+  FencingToken granted;                // to an acquire, and not yet confirmed
+  std::vector<FencingToken> given_up;  // the grants of its earlier copies
+  FastInstant wait_end;                // of an acquire or a watch
   // When the application is answered at the latest; Never(): it is not.
   FastInstant answer_by = FastInstant::Never();
   // Of a release or cancellation: when the lease has ended anyway.
@@ -56,32 +33,43 @@ struct HolderCall {
   bool is_in_doubt = false;  // a copy may have had an effect
   std::string refusal;       // why the last copy has failed
 
-  // Null if it is of another kind.
+  // A foreign call is of no kind, because the holder's rules for its own locks
+  // do not apply to it.
   template <typename Kind>
   Kind* as() {
-    return std::get_if<Kind>(&what);
+    return is_foreign ? nullptr : request.as<Kind>();
   }
-  template <typename Kind>
-  const Kind* as() const {
-    return std::get_if<Kind>(&what);
+  template <typename... Kinds>
+  bool is() const {
+    return !is_foreign && request.is<Kinds...>();
   }
 
   // For how long the agent may withhold its answer.
   absl::Duration wait() const;
-  bool is_withdrawable() const;  // an acquire or a watch
+  // The request for an attempt at `now`, without its id and its secret.
+  ClientRequest Copy(FastInstant now) const;
+
+  bool is_withdrawable() const { return is<AcquireLock, WatchRequest>(); }
   bool is_clean_up() const {
-    return as<Release>() != nullptr || as<Cancel>() != nullptr;
+    return is<GrantRequest::Release, CancelAcquire>();
   }
-  bool awaits_confirmation() const {
-    return as<Acquire>() != nullptr && !as<Acquire>()->granted.IsNone();
+  bool is_immovable_release() const {
+    return is<GrantRequest::Release>() && !request.is_portable;
   }
+  bool awaits_confirmation() const { return !granted.IsNone(); }
   // Whether each copy would have an effect of its own, unless it has a number.
-  bool is_one_off() const;
-  bool is_repeatable() const {
-    return as<Write>() != nullptr ? as<Write>()->body.number != 0
-                                  : !is_one_off();
+  bool is_one_off() const {
+    return request.is<GrantRequest::Write, RevokeRequest, TransferLeaderRequest,
+                      KickRequest>();
   }
-  bool has_effect() const { return as<Request>() == nullptr || is_one_off(); }
+  bool is_repeatable() const {
+    return is<GrantRequest::Write>()
+               ? request.as<GrantRequest::Write>()->number != 0
+               : !is_one_off();
+  }
+  bool has_effect() const {
+    return !is<ClusterRequest, WatchRequest>() || is_one_off();
+  }
 };
 
 }  // namespace cachalot

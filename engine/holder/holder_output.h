@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/agent/protocol.h"
+#include "engine/agent/client_request.h"
 #include "engine/base/strong_id.h"
 #include "engine/types/action.h"
 #include "engine/types/instant.h"
@@ -25,7 +25,7 @@ struct OpenLink {
 
 struct SendRequest {
   LinkId link;
-  LocalRequest request;
+  ClientRequest request;
 };
 
 // What the application is told of a lock. kSuspect with a reason: it must stop

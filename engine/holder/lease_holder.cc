@@ -12,7 +12,6 @@
 #include "engine/agent/replies.h"
 #include "engine/base/check.h"
 #include "engine/client/refusals.h"
-#include "engine/holder/translation.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -31,6 +30,13 @@ Answer ClientClosed() {
   return {.outcome = Outcome::kLeaving, .text = "this client is closed"};
 }
 
+ClientRequest MakeRelease(ReleaseRequest&& body, bool is_portable) {
+  return {.what = GrantRequest{std::move(body.key), body.token, "",
+                               GrantRequest::Release{std::move(body.heir),
+                                                     body.is_lost}},
+          .is_portable = is_portable};
+}
+
 }  // namespace
 
 // --- The application ---------------------------------------------------------
@@ -43,7 +49,7 @@ void LeaseHolder::Submit(FastInstant now, RequestId request, Request&& body) {
   if (std::string fault = FindFault(body); !fault.empty()) {
     return refuse({.outcome = Outcome::kInvalid, .text = std::move(fault)});
   }
-  const auto send = [&](Call::What&& what) {
+  const auto send = [&](ClientRequest&& what) {
     SendCall(now, request, Begin(now, request, std::move(what)));
   };
   // Null unless the application holds it.
@@ -56,11 +62,8 @@ void LeaseHolder::Submit(FastInstant now, RequestId request, Request&& body) {
                : nullptr;
   };
   if (auto* const acquire = std::get_if<AcquireRequest>(&body)) {
-    send(Call::Acquire{
-        std::move(*acquire),
-        options_.role == HolderRole::kScript
-            ? ""
-            : absl::StrCat(absl::Hex(options_.salt + request.value()))});
+    send(MakeAcquire(std::move(*acquire),
+                     absl::StrCat(absl::Hex(options_.salt + request.value()))));
   } else if (auto* const renew = std::get_if<RenewRequest>(&body)) {
     Lease* const lease = find(renew->token, &renew->key);
     if (lease == nullptr || lease->must_stop())
@@ -73,26 +76,33 @@ void LeaseHolder::Submit(FastInstant now, RequestId request, Request&& body) {
                                       .token = lease->token,
                                       .lease_end = lease->valid_until}});
     }
-    send(Call::What(std::in_place_type<RenewRequest>, std::move(*renew)));
+    send({.what = GrantRequest{std::move(renew->key), renew->token, "",
+                               GrantRequest::Renew{Terms(renew->ttl)}},
+          .is_portable = true});
   } else if (auto* const write = std::get_if<SetValueRequest>(&body)) {
     const Lease* const lease = find(write->token, nullptr);
     if (lease == nullptr) return refuse({.outcome = Outcome::kNotHeld});
-    write->number = lease->orders_writes ? ++last_write_ : 0;
-    send(Call::Write{std::move(*write), lease->is_portable});
+    const uint64_t number = lease->orders_writes ? ++last_write_ : 0;
+    send({.what = GrantRequest{std::move(write->key), write->token, "",
+                               GrantRequest::Write{std::move(write->value),
+                                                   write->stays, number}},
+          .is_portable = lease->is_portable});
   } else if (auto* const release = std::get_if<ReleaseRequest>(&body)) {
     Lease* const lease = find(release->token, &release->key);
     if (lease == nullptr) return refuse({.outcome = Outcome::kNotHeld});
     Release(now, request, std::move(*release), *lease);
+  } else if (auto* const watch = std::get_if<WatchRequest>(&body)) {
+    send({.what = std::move(*watch)});
   } else {
-    send(std::move(body));
+    send({.what = ClusterRequest{std::move(body)}});
   }
 }
 
 void LeaseHolder::SubmitForeign(FastInstant now, RequestId request,
-                                LocalRequest body) {
-  Call::Foreign foreign;
-  foreign.body.Make() = std::move(body);
-  SendCall(now, request, Begin(now, request, std::move(foreign)));
+                                ClientRequest body) {
+  Call& call = Begin(now, request, std::move(body));
+  call.is_foreign = true;
+  SendCall(now, request, call);
 }
 
 void LeaseHolder::PassOver(FastInstant now) {
@@ -104,7 +114,7 @@ void LeaseHolder::PassOver(FastInstant now) {
 void LeaseHolder::Release(FastInstant now, RequestId number,
                           ReleaseRequest&& body, Lease& lease) {
   Call& call =
-      Begin(now, number, Call::Release{std::move(body), lease.is_portable});
+      Begin(now, number, MakeRelease(std::move(body), lease.is_portable));
   call.give_up_at = call.answer_by;
   if (lease.is_portable) {
     call.give_up_at =
@@ -169,24 +179,42 @@ void LeaseHolder::SetTimer(Timers& timers, RequestId number, FastInstant& due,
   if (at != FastInstant::Never()) timers.TryEmplace({at, number});
 }
 
+GrantTerms LeaseHolder::Terms(absl::Duration ttl) const {
+  using enum GrantTerms::Renewer;
+  return {.ttl = ttl,
+          .binding = GrantTerms::Binding::kConnection,
+          .renewer = options_.role == HolderRole::kJob ? kMember : kHolder,
+          .hears_revocation = options_.role != HolderRole::kScript};
+}
+
+ClientRequest LeaseHolder::MakeAcquire(AcquireRequest&& lock,
+                                       std::string idempotency_key) const {
+  const bool is_portable = options_.role != HolderRole::kScript;
+  if (!is_portable) idempotency_key.clear();
+  const GrantTerms terms = Terms(lock.ttl);
+  return {
+      .what = AcquireLock{std::move(lock), terms, std::move(idempotency_key)},
+      .is_portable = is_portable};
+}
+
 HolderCall& LeaseHolder::Begin(FastInstant now, RequestId number,
-                               Call::What&& what) {
+                               ClientRequest&& request) {
   Call& call = calls_.try_emplace(calls_.end(), number)->second;
-  call.what = std::move(what);
+  call.request = std::move(request);
   const absl::Duration wait =
       std::clamp(call.wait(), absl::ZeroDuration(), limits::WaitMax());
   const bool waits_for_lock =
-      call.as<Call::Acquire>() != nullptr && wait > absl::ZeroDuration();
+      call.is<AcquireLock>() && wait > absl::ZeroDuration();
   call.wait_end = now + wait;
   call.answer_by =
       waits_for_lock ? call.wait_end : call.wait_end + options_.request_timeout;
   return call;
 }
 
-RequestId LeaseHolder::BeginOwn(FastInstant now, Call::What&& what,
+RequestId LeaseHolder::BeginOwn(FastInstant now, ClientRequest&& request,
                                 FastInstant until) {
   const RequestId number(kFirstOwnCall + ++own_calls_);
-  Call& call = Begin(now, number, std::move(what));
+  Call& call = Begin(now, number, std::move(request));
   call.answer_by = FastInstant::Never();
   call.give_up_at = until;
   ++own_calls_open_;
@@ -202,27 +230,14 @@ void LeaseHolder::SendGiveBacks(FastInstant now) {
   while (!give_backs_.empty() && own_calls_open_ < kOwnCallsMax) {
     GiveBack release = std::move(give_backs_.front());
     give_backs_.pop_front();
-    BeginOwn(now, std::move(release.call), release.give_up_at);
+    BeginOwn(now, MakeRelease(std::move(release.body), release.is_portable),
+             release.give_up_at);
   }
 }
 
-void LeaseHolder::Sign(const Link& link, LocalRequest& request) const {
+void LeaseHolder::Sign(const Link& link, ClientRequest& request) const {
   request.secret = options_.secret;
   if (options_.secret != 0) request.first_caller = chooser_.FirstCaller(link);
-  const bool is_acquire = request.operation == LocalOperation::kAcquire;
-  if (!is_acquire && request.operation != LocalOperation::kRenew &&
-      request.operation != LocalOperation::kCheck) {
-    return;
-  }
-  request.release_on_disconnect = true;
-  request.keep_renewed = options_.role == HolderRole::kJob;
-  if (options_.role == HolderRole::kScript) {
-    request.is_portable = request.lock.releases_itself = false;
-  } else if (is_acquire) {
-    // A late copy may be granted after its cancellation, and its agent may fail
-    // before it undoes that. The first renewal asks for the rest (H3).
-    request.lock.ttl = std::min(request.lock.ttl, limits::ValidityMax());
-  }
 }
 
 bool LeaseHolder::AwaitsRenewal(const Call& call) const {
@@ -230,25 +245,24 @@ bool LeaseHolder::AwaitsRenewal(const Call& call) const {
     const Lease* const lease = Find(token);
     return lease != nullptr && lease->must_renew && !lease->must_stop();
   };
-  if (const auto* const write = call.as<Call::Write>())
-    return moves(write->body.token);
-  const auto* const acquire = call.as<Call::Acquire>();
+  if (call.is<GrantRequest::Write>()) return moves(call.request.token());
+  const auto* const acquire = call.request.as<AcquireLock>();
   return acquire != nullptr && absl::c_any_of(acquire->lock.holding, moves);
 }
 
 void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
-  if (const auto* const write = call.as<Call::Write>())
-    NoteUse(now, write->body.token, number);
-  if (const auto* const renew = call.as<RenewRequest>()) {
+  const FencingToken token = call.request.token();
+  if (call.is<GrantRequest::Write>()) NoteUse(now, token, number);
+  if (call.is<GrantRequest::Renew>()) {
     // It would bind the lock to this connection, and nobody would release it.
-    const Lease* const renewed = FindLease(renew->token);
+    const Lease* const renewed = FindLease(token);
     if (renewed == nullptr || renewed->must_stop())
       return Finish(now, number, {.outcome = Outcome::kNotHeld});
-    NoteUse(now, renew->token, number);
+    NoteUse(now, token, number);
   }
-  if (const auto* const acquire = call.as<Call::Acquire>()) {
-    for (const FencingToken token : acquire->lock.holding)
-      NoteUse(now, token, number);
+  if (const auto* const acquire = call.as<AcquireLock>()) {
+    for (const FencingToken held : acquire->lock.holding)
+      NoteUse(now, held, number);
   }
   const FastInstant last = std::min(call.answer_by, call.give_up_at);
   const Link* const link = chooser_.active();
@@ -259,30 +273,26 @@ void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
     return SetTimer(call_timers_, number, call.due,
                     std::min(now + kRetryPause, last));
   }
-  if (call.as<Call::Write>() != nullptr && !MayWrite(*link, number, call)) {
+  if (call.is<GrantRequest::Write>() && !MayWrite(*link, number, call)) {
     return Finish(now, number,
                   {.outcome = Outcome::kUnavailable,
                    .text = "the agent has changed during the write"});
   }
-  if (call.as<RenewRequest>() != nullptr)
+  if (call.is<GrantRequest::Renew>())
     stalled_since_ = std::min(stalled_since_, now);
-  LocalRequest request = ToLocalRequest(call);
-  if (request.lock.wait > absl::ZeroDuration()) {
-    request.lock.wait = std::max(call.wait_end - now, absl::Nanoseconds(1));
-  }
-  if (call.as<Call::Foreign>() == nullptr) Sign(*link, request);
-  Sent sent = {.number = number, .token = request.token, .at = now};
+  ClientRequest request = call.Copy(now);
+  if (!call.is_foreign) Sign(*link, request);
   call.was_sent = true;
-  call.sent_as =
-      pending_.Send(*link, std::move(request), std::move(sent), out_);
+  call.sent_as = pending_.Send(*link, std::move(request),
+                               {.number = number, .at = now}, out_);
   SetTimer(call_timers_, number, call.due, last + options_.answer_margin);
 }
 
 // Only the numbers of writes keep a repeated one from overtaking a later one.
 bool LeaseHolder::MayWrite(const Link& link, RequestId number, Call& call) {
-  SetValueRequest& write = call.as<Call::Write>()->body;
+  auto& write = *call.as<GrantRequest::Write>();
   if (link.limits.ignores_write_numbers) write.number = 0;
-  Lease* const lease = FindLease(write.token);
+  Lease* const lease = FindLease(call.request.token());
   const bool is_overtaken = lease != nullptr && lease->last_write > number;
   if (write.number == 0 && (call.is_in_doubt || is_overtaken)) {
     return false;
@@ -318,20 +328,19 @@ void LeaseHolder::OnCallDue(FastInstant now, RequestId number) {
 
 // The agent undoes the acquire of a script when its connection ends.
 bool LeaseHolder::IsDoubtful(const Call& call) const {
-  return call.has_effect() && (options_.role != HolderRole::kScript ||
-                               call.as<Call::Acquire>() == nullptr);
+  return call.has_effect() &&
+         (options_.role != HolderRole::kScript || !call.is<AcquireLock>());
 }
 
 bool LeaseHolder::Retry(FastInstant now, const Sent& sent, Call& call,
                         const Answer& answer) {
-  using enum LocalOperation;
   const Outcome outcome = answer.outcome;
-  const bool is_release = sent.operation == kRelease;
+  const bool is_release = call.is_clean_up();
   // Before the deadline, kUnavailable says that the agent lacks the lock, or
   // that a stale copy has replaced this request.
   const bool is_passing =
       outcome == Outcome::kLeaving ||
-      (outcome == Outcome::kUnavailable && sent.operation != kWatch) ||
+      (outcome == Outcome::kUnavailable && !call.is<WatchRequest>()) ||
       (outcome == Outcome::kUnknown && call.is_repeatable()) ||
       (outcome == Outcome::kBusy && is_release);
   call.is_in_doubt |= outcome == Outcome::kUnknown;
@@ -351,16 +360,14 @@ bool LeaseHolder::Retry(FastInstant now, const Sent& sent, Call& call,
 
 void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
                               AgentReply&& reply) {
-  using enum LocalOperation;
   Answer& answer = reply.answer;
   Call& call = calls_.at(sent.number);
-  if (call.as<Call::Foreign>() != nullptr)
-    return Finish(now, sent.number, std::move(answer));
+  if (call.is_foreign) return Finish(now, sent.number, std::move(answer));
   Lease* const lease = FindLease(sent.token);
-  if (lease != nullptr && sent.operation == kRenew) {
+  if (lease != nullptr && call.is<GrantRequest::Renew>()) {
     if (answer.outcome == Outcome::kOk) lease->ttl = sent.ttl;
     OnLeaseReply(now, *lease, sent, reply);
-  } else if (lease != nullptr && sent.operation == kSetValue &&
+  } else if (lease != nullptr && call.is<GrantRequest::Write>() &&
              answer.outcome == Outcome::kUnavailable) {
     OnNews(now, *lease, reply);
   }
@@ -371,11 +378,11 @@ void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
   if (answer.outcome == Outcome::kLeaving)
     answer.outcome = Outcome::kUnavailable;
   // An earlier copy may have released it.
-  if (sent.operation == kRelease && answer.outcome == Outcome::kNotHeld &&
+  if (call.is_clean_up() && answer.outcome == Outcome::kNotHeld &&
       call.is_in_doubt) {
     answer = {.outcome = Outcome::kOk};
   }
-  if (sent.operation == kRenew && answer.outcome == Outcome::kOk) {
+  if (call.is<GrantRequest::Renew>() && answer.outcome == Outcome::kOk) {
     const Lease* const renewed = Find(sent.token);
     answer = renewed == nullptr ? Answer{.outcome = Outcome::kNotHeld}
                                 : Answer{.outcome = Outcome::kOk,
@@ -388,7 +395,7 @@ void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
 // A holder with other business stays with its agent.
 bool LeaseHolder::SearchOn(FastInstant now, RequestId number, Call& call,
                            const Answer& answer) {
-  const auto* const acquire = call.as<Call::Acquire>();
+  const auto* const acquire = call.as<AcquireLock>();
   if (acquire == nullptr || acquire->lock.holding.empty() ||
       answer.outcome != Outcome::kNotHeld || !leases_.empty() ||
       !give_backs_.empty() || calls_.size() > 1 ||
@@ -405,17 +412,14 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
   const auto found = FindOldestFirst(calls_, number);
   Call& call = found->second;
   const Outcome outcome = answer.outcome;
-  auto* const acquire = call.as<Call::Acquire>();
+  auto* const acquire = call.as<AcquireLock>();
   if (call.sent_as != 0 && call.is_withdrawable()) {
-    pending_.SendOnly(
-        link_,
-        {.operation = LocalOperation::kWithdraw, .withdrawn = call.sent_as},
-        out_);
+    pending_.SendOnly(link_, {.what = WithdrawWait{call.sent_as}}, out_);
   }
   // A later copy of an acquire that the lock table has decided speaks for all.
   const bool is_decided =
       outcome == Outcome::kOk || outcome == Outcome::kWithdrawn ||
-      (call.as<RenewRequest>() != nullptr && outcome == Outcome::kNotHeld) ||
+      (call.is<GrantRequest::Renew>() && outcome == Outcome::kNotHeld) ||
       (acquire != nullptr &&
        (outcome == Outcome::kHeld || outcome == Outcome::kTimedOut ||
         outcome == Outcome::kDeadlock));
@@ -427,10 +431,9 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
       (call.is_in_doubt || call.was_refused || call.sent_as != 0 ||
        outcome == Outcome::kTimedOut || outcome == Outcome::kUnavailable ||
        outcome == Outcome::kWithdrawn || outcome == Outcome::kLeaving);
-  const FencingToken unconfirmed = acquire == nullptr || outcome == Outcome::kOk
-                                       ? FencingToken()
-                                       : acquire->granted;
-  std::optional<Call::Acquire> cancel;
+  const FencingToken unconfirmed =
+      outcome == Outcome::kOk ? FencingToken() : call.granted;
+  std::optional<AcquireLock> cancel;
   if (cancels) cancel = std::move(*acquire);
   if (call.answer_by != FastInstant::Never()) {
     out_.answers.push_back({number, std::move(answer)});
@@ -440,8 +443,7 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
     searching_ = RequestId();
     chooser_.ForgetPassed();
   }
-  const auto* const release = call.as<Call::Release>();
-  if (release != nullptr && !release->is_portable) --immovable_;
+  if (call.is_immovable_release()) --immovable_;
   SetTimer(call_timers_, number, call.due, FastInstant::Never());
   calls_.erase(found);
   if (Lease* const lease = FindLease(unconfirmed)) {
@@ -451,7 +453,13 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
     const absl::Duration patience =
         is_closed_ ? options_.request_timeout
                    : std::max(cancel->lock.ttl, options_.request_timeout);
-    BeginOwn(now, Call::Cancel{*std::move(cancel)}, now + patience);
+    AcquireRequest& lock = cancel->lock;
+    BeginOwn(now,
+             {.what = CancelAcquire{std::move(lock.key), lock.demand,
+                                    std::move(lock.also),
+                                    std::move(cancel->idempotency_key)},
+              .is_portable = true},
+             now + patience);
   }
 }
 
@@ -522,7 +530,7 @@ void LeaseHolder::Dispatch(FastInstant now, uint64_t id, AgentReply&& reply) {
     const auto call = FindOldestFirst(calls_, sent->number);
     const bool is_awaited = call != calls_.end() && call->second.sent_as == id;
     if (is_awaited) call->second.sent_as = 0;
-    if (sent->operation == LocalOperation::kAcquire &&
+    if (sent->kind == Sent::Kind::kAcquire &&
         reply.answer.outcome == Outcome::kOk) {
       OnGranted(now, *sent, is_awaited, std::move(reply));
     } else if (is_awaited) {
@@ -531,7 +539,7 @@ void LeaseHolder::Dispatch(FastInstant now, uint64_t id, AgentReply&& reply) {
     return;
   }
   if (sent->link != link_) return;
-  if (sent->operation == LocalOperation::kAwaitNotices) {
+  if (sent->purpose == Purpose::kListener) {
     listen_at_ = reply.answer.outcome == Outcome::kOk
                      ? now
                      : now + options_.request_timeout;
@@ -544,7 +552,7 @@ void LeaseHolder::Dispatch(FastInstant now, uint64_t id, AgentReply&& reply) {
   }
   Lease* const lease = FindLease(sent->token);
   if (lease == nullptr || lease->request != sent->number) return;
-  if (sent->operation == LocalOperation::kRenewShared)
+  if (sent->kind == Sent::Kind::kSharedRenewal)
     return OnAnchorReply(now, *lease, *sent, std::move(reply));
   lease->is_asking = false;
   OnLeaseReply(now, *lease, *sent, reply);
@@ -583,13 +591,11 @@ void LeaseHolder::ResumeCall(FastInstant now, RequestId number, LinkId former) {
   call.is_in_doubt |= sent_as != 0 && IsDoubtful(call);
   call.retries = 0;
   // A retry with an idempotency key replaces its earlier copy.
-  const auto* const acquire = call.as<Call::Acquire>();
+  const auto* const acquire = call.as<AcquireLock>();
   if (sent_as != 0 && chooser_.Find(former) != nullptr &&
       call.wait() > absl::ZeroDuration() &&
       (acquire == nullptr || acquire->idempotency_key.empty())) {
-    pending_.SendOnly(
-        former, {.operation = LocalOperation::kWithdraw, .withdrawn = sent_as},
-        out_);
+    pending_.SendOnly(former, {.what = WithdrawWait{sent_as}}, out_);
   }
   if (sent_as != 0 && !call.is_repeatable()) {
     return Finish(now, number,
@@ -621,9 +627,8 @@ void LeaseHolder::OnTime(FastInstant now) {
   if (link != nullptr && listen_at_ <= now) {
     listen_at_ = FastInstant::Never();
     if (options_.role != HolderRole::kScript) {
-      LocalRequest listener = {.operation = LocalOperation::kAwaitNotices,
-                               .lock = {.wait = kListenerWait},
-                               .is_portable = true};
+      ClientRequest listener = {.what = AwaitNotices{kListenerWait},
+                                .is_portable = true};
       Sign(*link, listener);
       pending_.Send(*link, std::move(listener),
                     {.purpose = Purpose::kListener, .at = now}, out_);
@@ -653,8 +658,7 @@ void LeaseHolder::CheckInvariants() const {
   size_t timers = 0;
   for (const auto& [number, call] : calls_) {
     own += IsOwn(number) ? 1U : 0U;
-    const auto* const release = call.as<Call::Release>();
-    if (release != nullptr && !release->is_portable) ++immovable;
+    if (call.is_immovable_release()) ++immovable;
     if (call.due == FastInstant::Never()) continue;
     ++timers;
     CHECK(call_timers_.contains({call.due, number})) << number;
@@ -662,7 +666,7 @@ void LeaseHolder::CheckInvariants() const {
   CHECK(own == own_calls_open_);
   CHECK(std::exchange(timers, 0) == call_timers_.size());
   for (const GiveBack& release : give_backs_)
-    immovable += release.call.is_portable ? 0U : 1U;
+    immovable += release.is_portable ? 0U : 1U;
   for (const auto& [token, lease] : leases_) {
     immovable += lease.is_portable ? 0U : 1U;
     if (lease.is_handed_out()) CHECK(lease.due <= lease.valid_until) << token;

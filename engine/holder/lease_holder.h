@@ -11,6 +11,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/agent/client_request.h"
 #include "engine/agent/protocol.h"
 #include "engine/base/chunked_map.h"
 #include "engine/base/recycling_map.h"
@@ -42,7 +43,7 @@ struct HolderOptions {
   absl::Duration request_timeout = absl::Seconds(5);
   // How much later than its own deadline an agent's answer may come.
   absl::Duration answer_margin = absl::Seconds(1);
-  uint64_t secret = 0;  // LocalRequest::secret; random, or zero for none
+  uint64_t secret = 0;  // ClientRequest::secret; random, or zero for none
   uint64_t salt = 0;    // random; makes the idempotency keys
   SharingOptions sharing;
 };
@@ -72,7 +73,7 @@ class LeaseHolder final : private LeaseSharing::Holder {
   void Submit(FastInstant now, RequestId request, Request&& body);
   // A renewal, release or write for a lock that another process has acquired.
   // No refusal is retried: see LockSearch.
-  void SubmitForeign(FastInstant now, RequestId request, LocalRequest body);
+  void SubmitForeign(FastInstant now, RequestId request, ClientRequest body);
   // Leaves the agent in use, and uses its member no more until ForgetPassed().
   void PassOver(FastInstant now);
   void ForgetPassed() { chooser_.ForgetPassed(); }
@@ -124,16 +125,21 @@ class LeaseHolder final : private LeaseSharing::Holder {
 
   // A release of the holder's own that waits for its turn.
   struct GiveBack {
-    Call::Release call;
+    ReleaseRequest body;
+    bool is_portable = false;
     FastInstant give_up_at;
   };
 
   // Calls: lease_holder.cc.
+  GrantTerms Terms(absl::Duration ttl) const;
+  ClientRequest MakeAcquire(AcquireRequest&& lock,
+                            std::string idempotency_key) const;
   void Release(FastInstant now, RequestId number, ReleaseRequest&& body,
                Lease& lease);
-  Call& Begin(FastInstant now, RequestId number, Call::What&& what);
-  RequestId BeginOwn(FastInstant now, Call::What&& what, FastInstant until);
-  void Sign(const Link& link, LocalRequest& request) const;
+  Call& Begin(FastInstant now, RequestId number, ClientRequest&& request);
+  RequestId BeginOwn(FastInstant now, ClientRequest&& request,
+                     FastInstant until);
+  void Sign(const Link& link, ClientRequest& request) const;
   void SendCall(FastInstant now, RequestId number, Call& call);
   bool AwaitsRenewal(const Call& call) const;
   bool MayWrite(const Link& link, RequestId number, Call& call);
@@ -179,7 +185,7 @@ class LeaseHolder final : private LeaseSharing::Holder {
   void SendUpkeep(FastInstant now, const Link& link);
   void Ask(FastInstant now, const Link& link, Lease& lease);
   void SendForLease(FastInstant now, const Link& link, const Lease& lease,
-                    LocalRequest&& request);
+                    GrantRequest&& body);
   void Notify(const Lease& lease, bool has_moved = false);
   // Ends its validity, and tells the application.
   void Lose(FastInstant now, Lease& lease, LossReason reason);
@@ -197,7 +203,7 @@ class LeaseHolder final : private LeaseSharing::Holder {
   bool is_closed_ = false;
   AgentChooser chooser_;
   LinkId link_;            // that `calls_` and `leases_` are set up for
-  FastInstant listen_at_;  // when a kAwaitNotices is sent; Never(): one is open
+  FastInstant listen_at_;  // when AwaitNotices is sent; Never(): one is open
   PendingRequests pending_;
 
   RecyclingMap<RequestId, Call> calls_;

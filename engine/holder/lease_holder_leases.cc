@@ -8,7 +8,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/holder/lease_holder.h"
-#include "engine/holder/translation.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -47,15 +46,14 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
     return Finish(now, sent.number, std::move(reply.answer));
   }
   Call& call = calls_.at(sent.number);
-  Call::Acquire& acquire = *call.as<Call::Acquire>();
+  AcquireLock& acquire = *call.as<AcquireLock>();
   // The release of this grant is under way, and would end it under the
   // application.
-  if (absl::c_linear_search(acquire.given_up, token) ||
-      leases_.contains(token)) {
+  if (absl::c_linear_search(call.given_up, token) || leases_.contains(token)) {
     acquire.idempotency_key.push_back('+');
     return SendCall(now, sent.number, call);
   }
-  acquire.granted = token;
+  call.granted = token;
   Lease& lease = leases_.try_emplace(leases_.end(), token)->second;
   lease.request = sent.number;
   lease.key = sent.key;
@@ -99,16 +97,14 @@ void LeaseHolder::OnLateGrant(FastInstant now, const Sent& sent,
   }
   if (reply.is_portable) {
     return give_backs_.push_back(
-        {{{sent.key, token}, /*is_portable=*/true}, now + sent.ttl});
+        {{sent.key, token}, /*is_portable=*/true, now + sent.ttl});
   }
-  if (call != calls_.end())
-    call->second.as<Call::Acquire>()->given_up.push_back(token);
-  pending_.SendOnly(sent.link,
-                    {.operation = LocalOperation::kRelease,
-                     .lock = {.key = sent.key},
-                     .token = token,
-                     .secret = options_.secret},
-                    out_);
+  if (call != calls_.end()) call->second.given_up.push_back(token);
+  pending_.SendOnly(
+      sent.link,
+      {.secret = options_.secret,
+       .what = GrantRequest{sent.key, token, "", GrantRequest::Release()}},
+      out_);
 }
 
 // A promise counts from before its request was sent (README.md, H1).
@@ -150,7 +146,7 @@ FastInstant LeaseHolder::NextAsk(FastInstant now, const Lease& lease,
 void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
                                const AgentReply& reply) {
   const Outcome outcome = reply.answer.outcome;
-  const bool is_renewal = sent.operation == LocalOperation::kRenew;
+  const bool is_renewal = sent.kind == Sent::Kind::kRenewal;
   if (outcome == Outcome::kOk || outcome == Outcome::kNotHeld) {
     stalled_since_ = FastInstant::Never();
   }
@@ -306,7 +302,7 @@ void LeaseHolder::SendUpkeep(FastInstant now, const Link& link) {
 
 void LeaseHolder::Ask(FastInstant now, const Link& link, Lease& lease) {
   if (lease.is_anchor()) {
-    if (std::optional<LocalRequest> renewal = sharing_.Ask(*this, now, lease))
+    if (std::optional<GrantRequest> renewal = sharing_.Ask(*this, now, lease))
       SendForLease(now, link, lease, *std::move(renewal));
     return;
   }
@@ -314,30 +310,25 @@ void LeaseHolder::Ask(FastInstant now, const Link& link, Lease& lease) {
   const bool is_job = options_.role == HolderRole::kJob;
   if (!is_held || is_job)
     lease.lease_end = std::max(lease.lease_end, now + lease.ttl);
-  LocalRequest request = {.operation = LocalOperation::kCheck,
-                          .lock = {.key = lease.key},
-                          .token = lease.token,
-                          .is_portable = lease.is_portable};
+  GrantRequest request = {lease.key, lease.token, "",
+                          GrantRequest::Check{Terms(absl::ZeroDuration())}};
   // A check costs no entry in the log, but only a renewal is sure to lengthen
   // the promise.
   if ((is_held || lease.must_renew) && !lease.must_stop()) {
-    request = ToLocalRequest(
-        RenewRequest{lease.key, lease.token,
-                     std::max(lease.lease_end - now, limits::TtlMin())});
+    request.what = GrantRequest::Renew{
+        Terms(std::max(lease.lease_end - now, limits::TtlMin()))};
   }
   SendForLease(now, link, lease, std::move(request));
 }
 
 void LeaseHolder::SendForLease(FastInstant now, const Link& link,
-                               const Lease& lease, LocalRequest&& request) {
+                               const Lease& lease, GrantRequest&& body) {
+  ClientRequest request = {.what = std::move(body), .is_portable = true};
   Sign(link, request);
   if (!lease.must_stop()) stalled_since_ = std::min(stalled_since_, now);
-  pending_.Send(link, std::move(request),
-                {.purpose = Purpose::kUpkeep,
-                 .number = lease.request,
-                 .token = lease.token,
-                 .at = now},
-                out_);
+  pending_.Send(
+      link, std::move(request),
+      {.purpose = Purpose::kUpkeep, .number = lease.request, .at = now}, out_);
 }
 
 void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
@@ -350,9 +341,8 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
              found != calls_.end()) {
     // It asks again, under a key that the release of this grant does not touch.
     Call& call = found->second;
-    Call::Acquire& acquire = *call.as<Call::Acquire>();
-    acquire.granted = FencingToken();
-    acquire.idempotency_key.push_back('+');
+    call.granted = FencingToken();
+    call.as<AcquireLock>()->idempotency_key.push_back('+');
     call.is_in_doubt = false;
     SetTimer(call_timers_, lease.request, call.due, now);
   }
@@ -368,10 +358,10 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
 void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {
   const FastInstant timeout = now + options_.request_timeout;
   give_backs_.push_back(
-      {.call = {{.key = lease.key,
-                 .token = lease.token,
-                 .is_lost = lease.is_handed_out()},
-                lease.is_portable},
+      {.body = {.key = lease.key,
+                .token = lease.token,
+                .is_lost = lease.is_handed_out()},
+       .is_portable = lease.is_portable,
        .give_up_at = lease.is_portable
                          ? std::max({timeout, lease.lease_end, now + lease.ttl})
                          : timeout});
@@ -406,9 +396,9 @@ std::pair<RequestId, FastInstant> LeaseHolder::AcquireAnchor(
   const std::string name = absl::StrCat(absl::Hex(options_.salt - own_calls_));
   const RequestId call = BeginOwn(
       now,
-      Call::Acquire{
+      MakeAcquire(
           {.key = absl::StrCat(kAnchorPrefix, name, " ", scope), .ttl = ttl},
-          name},
+          name),
       now + options_.request_timeout);
   return {call, now + std::max(ttl, options_.request_timeout)};
 }

@@ -135,7 +135,7 @@ void LeaseSharing::OnStopping(const Lease& lease) {
     shared_.at(lease.shared).attachments.Detach(lease.token);
 }
 
-std::optional<LocalRequest> LeaseSharing::Ask(Holder& holder, FastInstant now,
+std::optional<GrantRequest> LeaseSharing::Ask(Holder& holder, FastInstant now,
                                               Lease& anchor) {
   if (anchor.shared == 0 || anchor.must_stop()) return std::nullopt;
   HeldSharedLease& shared = shared_.at(anchor.shared);
@@ -144,15 +144,13 @@ std::optional<LocalRequest> LeaseSharing::Ask(Holder& holder, FastInstant now,
     holder.GiveUp(now, anchor, LossReason::kReleased);
     return std::nullopt;
   }
-  LocalRequest request = {.operation = LocalOperation::kRenewShared,
-                          .lock = {.key = anchor.key, .ttl = shared.ttl},
-                          .token = anchor.token,
-                          .release_on_disconnect = true};
-  request.shared.Make() = shared.attachments.Send([&](FencingToken token) {
+  GrantRequest::Renew renew = {
+      {.ttl = shared.ttl, .binding = GrantTerms::Binding::kConnection}};
+  renew.shared.Make() = shared.attachments.Send([&](FencingToken token) {
     return Attach(holder, *holder.FindLease(token), shared.ttl);
   });
   anchor.ask_at = FastInstant::Never();
-  return request;
+  return GrantRequest{anchor.key, anchor.token, "", std::move(renew)};
 }
 
 bool LeaseSharing::Awaits(const Lease& anchor, const Sent& sent) const {

@@ -11,6 +11,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/agent/client_request.h"
 #include "engine/agent/protocol.h"
 #include "engine/base/recycling_map.h"
 #include "engine/holder/lease.h"
@@ -81,7 +82,7 @@ class LeaseSharing {
   void OnStopping(const Lease& lease);
 
   // The anchor's next renewal; nothing if it needs none.
-  std::optional<LocalRequest> Ask(Holder& holder, FastInstant now,
+  std::optional<GrantRequest> Ask(Holder& holder, FastInstant now,
                                   Lease& anchor);
   bool Awaits(const Lease& anchor, const Sent& sent) const;
   // A successful renewal. REQUIRES: Awaits(), and the anchor is valid.

@@ -10,7 +10,7 @@ constexpr absl::Duration kSearchPause = absl::Milliseconds(50);
 
 }  // namespace
 
-LockSearch::LockSearch(FastInstant now, LocalRequest request,
+LockSearch::LockSearch(FastInstant now, ClientRequest request,
                        absl::Duration timeout, LeaseHolder& holder)
     : request_(std::move(request)), end_(now + timeout), number_(1) {
   holder.SubmitForeign(now, number_, request_);
@@ -39,7 +39,7 @@ std::optional<Answer> LockSearch::Consider(FastInstant now, Answer&& answer,
                                            LeaseHolder& holder) {
   const bool is_unavailable = answer.outcome == Outcome::kUnavailable;
   // An owner names a lock only at one agent.
-  if (request_.token.IsNone() ||
+  if (request_.token().IsNone() ||
       (!is_unavailable && answer.outcome != Outcome::kNotHeld)) {
     return std::move(answer);
   }

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "engine/agent/protocol.h"
+#include "engine/agent/client_request.h"
 #include "engine/holder/lease_holder.h"
 
 namespace cachalot {
@@ -15,9 +15,9 @@ namespace cachalot {
 // agent to agent (README.md, H7).
 class LockSearch {
  public:
-  // With LocalRequest::is_portable, the lock may be on its way to another
+  // With ClientRequest::is_portable, the lock may be on its way to another
   // agent, and the search is repeated. The holder's requests are all its own.
-  LockSearch(FastInstant now, LocalRequest request, absl::Duration timeout,
+  LockSearch(FastInstant now, ClientRequest request, absl::Duration timeout,
              LeaseHolder& holder);
 
   void OnAnswer(Answer&& answer) { answer_ = std::move(answer); }
@@ -29,7 +29,7 @@ class LockSearch {
   std::optional<Answer> Consider(FastInstant now, Answer&& answer,
                                  LeaseHolder& holder);
 
-  LocalRequest request_;
+  ClientRequest request_;
   FastInstant end_;
   RequestId number_;
   FastInstant ask_at_ = FastInstant::Never();

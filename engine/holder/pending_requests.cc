@@ -5,45 +5,59 @@
 namespace cachalot {
 
 uint64_t PendingRequests::Send(const AgentChooser::Link& link,
-                               LocalRequest&& request, Sent&& sent,
+                               ClientRequest&& request, Sent&& sent,
                                HolderOutput& out) {
-  const uint64_t id = ++last_id_;
+  const uint64_t id = request.id = ++last_id_;
   sent.link = link.id;
-  sent.operation = request.operation;
-  sent.ttl = request.lock.ttl;
-  if (request.operation == LocalOperation::kAcquire)
-    sent.key = request.lock.key;
-  if (request.shared != nullptr) sent.renewal = request.shared->number;
+  sent.token = request.token();
+  const GrantTerms* batch_terms = nullptr;
+  if (const auto* const acquire = request.as<AcquireLock>()) {
+    sent.kind = Sent::Kind::kAcquire;
+    sent.ttl = acquire->lock.ttl;
+    sent.key = acquire->lock.key;
+  } else if (const auto* const check = request.as<GrantRequest::Check>()) {
+    batch_terms = &check->terms;
+  } else if (const auto* const renew = request.as<GrantRequest::Renew>()) {
+    sent.ttl = renew->terms.ttl;
+    if (renew->shared == nullptr) {
+      sent.kind = Sent::Kind::kRenewal;
+      batch_terms = &renew->terms;
+    } else {
+      sent.kind = Sent::Kind::kSharedRenewal;
+      sent.renewal = renew->shared->number;
+    }
+  }
   ++counts_[static_cast<size_t>(sent.purpose)];
   sent_.TryEmplace(id, std::move(sent));
   // The renewal of another process's lock does not bind it.
-  const bool is_batched = request.release_on_disconnect &&
-                          (request.operation == LocalOperation::kRenew ||
-                           request.operation == LocalOperation::kCheck);
-  if (!is_batched) {
-    request.id = id;
+  if (batch_terms != nullptr &&
+      batch_terms->binding == GrantTerms::Binding::kConnection) {
+    Gather(link.id, request, *batch_terms, out);
+  } else {
     out.sends.push_back({link.id, std::move(request)});
-    return id;
   }
-  if (gathered_.link != link.id) Flush(out);
-  if (gathered_.ids.empty()) {
-    gathered_.link = link.id;
-    // These are the same in all requests of a holder on one link.
-    gathered_request_ = {.operation = LocalOperation::kRenewMany,
-                         .release_on_disconnect = request.release_on_disconnect,
-                         .keep_renewed = request.keep_renewed,
-                         .secret = request.secret,
-                         .is_portable = true,
-                         .first_caller = std::move(request.first_caller)};
-  }
-  gathered_.ids.push_back(id);
-  gathered_request_.leases.push_back(
-      {std::move(request.lock.key), request.token, request.lock.ttl});
-  if (gathered_.ids.size() == kLeasesPerRequestMax) Flush(out);
   return id;
 }
 
-void PendingRequests::SendOnly(LinkId link, LocalRequest&& request,
+void PendingRequests::Gather(LinkId link, ClientRequest& request,
+                             const GrantTerms& terms, HolderOutput& out) {
+  if (gathered_.link != link) Flush(out);
+  if (gathered_.ids.empty()) {
+    gathered_.link = link;
+    // These are the same in all requests of a holder on one link.
+    gathered_request_ = {.secret = request.secret,
+                         .what = RenewBatch{.terms = terms},
+                         .is_portable = true,
+                         .first_caller = std::move(request.first_caller)};
+  }
+  gathered_.ids.push_back(request.id);
+  GrantRequest& grant = *request.as<GrantRequest>();
+  gathered_request_.as<RenewBatch>()->leases.push_back(
+      {std::move(grant.key), grant.token, terms.ttl});
+  if (gathered_.ids.size() == kLeasesPerRequestMax) Flush(out);
+}
+
+void PendingRequests::SendOnly(LinkId link, ClientRequest&& request,
                                HolderOutput& out) {
   request.id = ++last_id_;
   out.sends.push_back({link, std::move(request)});

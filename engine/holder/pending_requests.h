@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/agent/client_request.h"
 #include "engine/agent/protocol.h"
 #include "engine/base/chunked_map.h"
 #include "engine/holder/agent_chooser.h"
@@ -27,22 +28,24 @@ class PendingRequests {
   };
 
   struct Sent {
+    enum class Kind : uint8_t { kAcquire, kRenewal, kSharedRenewal, kOther };
+
     Purpose purpose = Purpose::kCall;
     RequestId number;
     FencingToken token;
     FastInstant at;  // before it was sent
     LinkId link;
-    LocalOperation operation = LocalOperation::kStatus;
+    Kind kind = Kind::kOther;
     absl::Duration ttl;
     std::string key;       // of an acquire
     uint64_t renewal = 0;  // SharedRenewal::number
   };
 
   // Fills in `sent`. Returns the id of the request.
-  uint64_t Send(const AgentChooser::Link& link, LocalRequest&& request,
+  uint64_t Send(const AgentChooser::Link& link, ClientRequest&& request,
                 Sent&& sent, HolderOutput& out);
   // For a request whose reply does not matter.
-  void SendOnly(LinkId link, LocalRequest&& request, HolderOutput& out);
+  void SendOnly(LinkId link, ClientRequest&& request, HolderOutput& out);
   // Sends the batch that has been gathered.
   void Flush(HolderOutput& out);
 
@@ -63,12 +66,16 @@ class PendingRequests {
     std::vector<uint64_t> ids;
   };
 
+  // Adds a renewal or a check to the batch.
+  void Gather(LinkId link, ClientRequest& request, const GrantTerms& terms,
+              HolderOutput& out);
+
   uint64_t last_id_ = AgentChooser::kGreetingId;
   ChunkedMap<uint64_t, Sent> sent_;
   size_t counts_[3] = {};
   std::map<uint64_t, Batch> batches_;
   Batch gathered_;
-  LocalRequest gathered_request_;
+  ClientRequest gathered_request_;
 };
 
 }  // namespace cachalot

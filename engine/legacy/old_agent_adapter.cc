@@ -64,7 +64,7 @@ void OldAgentAdapter::OnTime(FastInstant now, LeaseHolder& holder) {
     for (auto& [id, link] : links_) {
       if (!IsActive(holder, id)) link.ForgetGrants();
       link.OnTime(now, holder);
-      for (LocalRequest& request : std::exchange(link.for_agent(), {}))
+      for (ClientRequest& request : std::exchange(link.for_agent(), {}))
         sends.push_back({id, std::move(request)});
       has_news |= PassReplies(now, id, link, holder);
     }

@@ -22,47 +22,44 @@ bool IsPortable(const LeaseHolder& holder, FencingToken token) {
 }  // namespace
 
 void OldAgentLink::Send(FastInstant now, const LeaseHolder& holder,
-                        LocalRequest&& request) {
-  using enum LocalOperation;
+                        ClientRequest&& request) {
   const ReplyTo to = {kHolder, request.id};
-  switch (request.operation) {
-    case kRenewMany:
-      return SendBatch(now, holder, request);
-    case kAwaitNotices:
-      notices_to_ = to;
-      return;
-    case kAcquire:
-      exchanges_[request.id] = {
-          {.operation = kAcquire}, now + request.lock.ttl, to};
-      break;
-    case kRelease:
-      if (request.token.IsNone()) return for_holder_.Send(to, LockNotHeld());
-      grants_.erase(request.token);
-      break;
-    default:
-      break;
+  if (request.is<RenewBatch>()) return SendBatch(now, holder, request);
+  if (request.is<AwaitNotices>()) {
+    notices_to_ = to;
+    return;
+  }
+  if (const auto* const acquire = request.as<AcquireLock>()) {
+    exchanges_[request.id] = {
+        {.what = AcquireLock()}, now + acquire->lock.ttl, to};
+  } else if (request.is<GrantRequest::Release, CancelAcquire>()) {
+    if (request.token().IsNone()) return for_holder_.Send(to, LockNotHeld());
+    grants_.erase(request.token());
   }
   for_agent_.push_back(std::move(request));
 }
 
 void OldAgentLink::SendBatch(FastInstant now, const LeaseHolder& holder,
-                             const LocalRequest& batch) {
-  ReplyTo to = {kHolder, batch.id, for_holder_.BeginBatch(batch.leases)};
+                             const ClientRequest& request) {
+  const RenewBatch& batch = *request.as<RenewBatch>();
+  GrantTerms terms = {.hears_revocation = true};
+  if (batch.terms.renewer == GrantTerms::Renewer::kHolder)
+    terms.binding = GrantTerms::Binding::kConnection;
+  ReplyTo to = {kHolder, request.id, for_holder_.BeginBatch(batch.leases)};
   for (const LeaseRequest& lease : batch.leases) {
     const auto grant = grants_.find(lease.token);
     // A check costs no entry in the log.
     const bool renews =
         lease.ttl > absl::ZeroDuration() &&
         (grant == grants_.end() || grant->second.lease_end < now + lease.ttl);
-    Begin(
-        {{.operation = renews ? LocalOperation::kRenew : LocalOperation::kCheck,
-          .lock = {.key = lease.key, .ttl = lease.ttl, .releases_itself = true},
-          .token = lease.token,
-          .release_on_disconnect = !batch.keep_renewed,
-          .secret = batch.secret,
-          .is_portable = renews || IsPortable(holder, lease.token)},
-         renews ? now + lease.ttl : FastInstant(),
-         to});
+    terms.ttl = lease.ttl;
+    GrantRequest one = {lease.key, lease.token, "", GrantRequest::Check{terms}};
+    if (renews) one.what = GrantRequest::Renew{terms};
+    Begin({{.secret = request.secret,
+            .what = std::move(one),
+            .is_portable = renews || IsPortable(holder, lease.token)},
+           renews ? now + lease.ttl : FastInstant(),
+           to});
     ++to.place;
   }
 }
@@ -75,16 +72,14 @@ void OldAgentLink::Begin(Exchange&& exchange) {
 
 void OldAgentLink::OnReply(FastInstant now, const LeaseHolder& holder,
                            AgentReply&& reply) {
-  using enum LocalOperation;
   auto found = exchanges_.extract(reply.id);
   if (found.empty())
     return for_holder_.Send({kHolder, reply.id}, std::move(reply));
   Exchange& exchange = found.mapped();
-  LocalRequest& request = exchange.request;
-  const bool is_acquire = request.operation == kAcquire;
-  const FencingToken token = is_acquire ? reply.answer.token : request.token;
-  if (request.operation == kAwaitRevocation ||
-      request.operation == kAwaitLoss) {
+  ClientRequest& request = exchange.request;
+  const bool is_acquire = request.is<AcquireLock>();
+  const FencingToken token = is_acquire ? reply.answer.token : request.token();
+  if (request.is<GrantRequest::AwaitLoss>()) {
     --listeners_;
     if (grants_.erase(token) == 0) return;
     notices_.emplace_back(ToLeaseReport(std::move(reply))).token = token;
@@ -99,8 +94,9 @@ void OldAgentLink::OnReply(FastInstant now, const LeaseHolder& holder,
   NoteHeld(now, token, exchange.lease_end);
   const bool is_portable =
       is_acquire ? reply.is_portable : IsPortable(holder, token);
-  if (request.operation == kRenew && reply.belief == absl::ZeroDuration()) {
-    request.operation = kCheck;
+  const auto* const renew = request.as<GrantRequest::Renew>();
+  if (renew != nullptr && reply.belief == absl::ZeroDuration()) {
+    request.as<GrantRequest>()->what = GrantRequest::Check{renew->terms};
     request.is_portable = is_portable;
     return Begin(std::move(exchange));
   }
@@ -126,12 +122,10 @@ void OldAgentLink::OnTime(FastInstant now, const LeaseHolder& holder) {
       grants_[token].has_listener = false;
     } else {
       ++listeners_;
-      Begin(
-          {{.operation = lease->must_stop() ? LocalOperation::kAwaitLoss
-                                            : LocalOperation::kAwaitRevocation,
-            .lock = {.key = lease->key},
-            .token = token,
-            .is_portable = lease->is_portable}});
+      const GrantRequest::AwaitLoss wait = {.or_revocation =
+                                                !lease->must_stop()};
+      Begin({{.what = GrantRequest{lease->key, token, "", wait},
+              .is_portable = lease->is_portable}});
     }
   }
   if (notices_.empty() || notices_to_.connection != kHolder) return;

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/agent/client_request.h"
 #include "engine/agent/protocol.h"
 #include "engine/agent/replies.h"
 #include "engine/holder/lease_holder.h"
@@ -17,7 +18,8 @@ namespace cachalot {
 // Makes the agent of 0.9.x on one connection look like a current one.
 class OldAgentLink {
  public:
-  void Send(FastInstant now, const LeaseHolder& holder, LocalRequest&& request);
+  void Send(FastInstant now, const LeaseHolder& holder,
+            ClientRequest&& request);
   void OnReply(FastInstant now, const LeaseHolder& holder, AgentReply&& reply);
   void OnTime(FastInstant now, const LeaseHolder& holder);
   FastInstant NextDeadline() const {
@@ -27,13 +29,13 @@ class OldAgentLink {
   void ForgetGrants();
 
   // Both are to be moved from, and cleared.
-  std::vector<LocalRequest>& for_agent() { return for_agent_; }
+  std::vector<ClientRequest>& for_agent() { return for_agent_; }
   std::vector<SendReply>& for_holder() { return for_holder_.ready(); }
 
  private:
   // A request whose reply is translated.
   struct Exchange {
-    LocalRequest request;
+    ClientRequest request;
     FastInstant lease_end;  // that it asks for
     ReplyTo to;
   };
@@ -43,7 +45,7 @@ class OldAgentLink {
   };
 
   void SendBatch(FastInstant now, const LeaseHolder& holder,
-                 const LocalRequest& batch);
+                 const ClientRequest& request);
   void Begin(Exchange&& exchange);
   void NoteHeld(FastInstant now, FencingToken token, FastInstant lease_end);
 
@@ -53,9 +55,9 @@ class OldAgentLink {
   std::map<FencingToken, Grant> grants_;
   std::deque<std::pair<FastInstant, FencingToken>> unheard_;
   size_t listeners_ = 0;
-  ReplyTo notices_to_;  // the holder's open kAwaitNotices
+  ReplyTo notices_to_;  // the holder's open AwaitNotices
   std::vector<LeaseReport> notices_;
-  std::vector<LocalRequest> for_agent_;
+  std::vector<ClientRequest> for_agent_;
   ReplyQueue for_holder_;
 };
 

@@ -114,7 +114,7 @@ std::string Absolute(const std::string& path) {
 // 2: it can take locks. 1: it answers. 0: it only accepts connections.
 int RankOf(LocalClient& client, absl::Duration timeout) {
   const absl::StatusOr<LocalReply> reply =
-      client.Call({.operation = LocalOperation::kStatus}, timeout);
+      client.Call(StatusRequest(), timeout);
   if (!reply.ok() || !reply->status.has_value()) return 0;
   return IsReady(*reply->status) ? 2 : 1;
 }

@@ -8,18 +8,18 @@
 namespace cachalot {
 
 LocalReply BackupTransfer::Reply(EngineDriver& driver,
-                                 const LocalRequest& request) {
+                                 const BackupRequest& request) {
   constexpr size_t kPartBytes = kLocalFrameBytesMax / 4;
-  LocalReply reply = {{.id = request.id, .answer = {.outcome = Outcome::kOk}}};
-  if (request.skip == 0) {
+  LocalReply reply = {{.answer = {.outcome = Outcome::kOk}}};
+  if (request.offset == 0) {
     Backup backup;
-    reply.answer = driver.MakeBackup(request.is_local, backup);
+    reply.answer = driver.MakeBackup(request.with_values, backup);
     if (reply.answer.outcome != Outcome::kOk) return reply;
     file_ = EncodeBackup(driver.options().cluster, backup);
   }
   reply.backup =
-      file_.substr(std::min<size_t>(request.skip, file_.size()), kPartBytes);
-  reply.answer.more = request.skip + kPartBytes < file_.size();
+      file_.substr(std::min<size_t>(request.offset, file_.size()), kPartBytes);
+  reply.answer.more = request.offset + kPartBytes < file_.size();
   if (!reply.answer.more) std::string().swap(file_);
   return reply;
 }

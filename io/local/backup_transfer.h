@@ -3,16 +3,17 @@
 
 #include <string>
 
+#include "engine/agent/client_request.h"
 #include "io/driver/engine_driver.h"
 #include "io/local/protocol.h"
 
 namespace cachalot {
 
-// Answers the LocalOperation::kBackup requests of one connection. All parts of
+// Answers the BackupRequests of one connection. All parts of
 // a backup are from one instant.
 class BackupTransfer {
  public:
-  LocalReply Reply(EngineDriver& driver, const LocalRequest& request);
+  LocalReply Reply(EngineDriver& driver, const BackupRequest& request);
 
  private:
   std::string file_;  // empty between transfers

@@ -253,6 +253,11 @@ LocalClient::LocalClient(FileDescriptor socket, std::string path, Peer agent)
       reader_(kLocalFrameBytesMax),
       buffer_(kReplyReadBytesMax) {}
 
+absl::StatusOr<LocalReply> LocalClient::Call(RequestBody request,
+                                             absl::Duration timeout) {
+  return Call(ToLocalRequest({.what = std::move(request)}), timeout);
+}
+
 absl::StatusOr<LocalReply> LocalClient::Call(LocalRequest request,
                                              absl::Duration timeout) {
   const WaitDeadline deadline = WaitDeadline::After(timeout);
@@ -272,20 +277,27 @@ absl::StatusOr<LocalReply> LocalClient::Call(LocalRequest request,
                                          reply.status().message()));
 }
 
+uint64_t LocalClient::Send(RequestBody request) {
+  return Send(ToLocalRequest({.what = std::move(request)}));
+}
+
 uint64_t LocalClient::Send(const LocalRequest& request) {
   EncodeLocal(request, ++last_id_,
               [this](absl::string_view bytes) { writer_.Copy(bytes); });
   return last_id_;
 }
 
-void LocalClient::SendAsNumbered(const LocalRequest& request) {
-  EncodeLocal(request, request.id,
+void LocalClient::SendAsNumbered(ClientRequest&& request) {
+  const LocalRequest fields = ToLocalRequest(std::move(request));
+  EncodeLocal(fields, fields.id,
               [this](absl::string_view bytes) { writer_.Copy(bytes); });
 }
 
 // If this fails, so does the next write.
-void LocalClient::SendFirst(const LocalRequest& request, int descriptor) {
-  SendAsNumbered(request);
+void LocalClient::SendFirst(ClientRequest&& request, int descriptor) {
+  LocalRequest fields = ToLocalRequest(std::move(request));
+  fields.has_lifeline = true;
+  writer_.Copy(EncodeLocal(fields));
   const absl::string_view bytes = writer_.Front();
   iovec data = {.iov_base = const_cast<char*>(bytes.data()),
                 .iov_len = bytes.size()};

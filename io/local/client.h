@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/agent/client_request.h"
 #include "engine/types/address.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
@@ -65,15 +66,18 @@ class LocalClient {
   // That the agent said no is in the reply's outcome (ToStatus() makes a status
   // of it). Errors: Unavailable (the request was not sent), Unknown (no reply
   // in time, or the agent went away: it may have happened).
+  absl::StatusOr<LocalReply> Call(RequestBody request, absl::Duration timeout);
+  // The same with every field of the format, whether or not they fit together.
   absl::StatusOr<LocalReply> Call(LocalRequest request, absl::Duration timeout);
 
   // The same in pieces, for many requests at a time. Send() gathers; returns
   // the number that the reply will have.
+  uint64_t Send(RequestBody request);
   uint64_t Send(const LocalRequest& request);
   // The same under the request's own id, which must be above 2^62.
-  void SendAsNumbered(const LocalRequest& request);
-  // The same for the first request on a Unix socket, with a descriptor.
-  void SendFirst(const LocalRequest& request, int descriptor);
+  void SendAsNumbered(ClientRequest&& request);
+  // The same for the first request on a Unix socket, with a lifeline.
+  void SendFirst(ClientRequest&& request, int descriptor);
   // Writes what was gathered. The agent acts on nothing of what was gathered
   // last unless all of it was written.
   // Errors: Unavailable (the agent went away, or takes no more).

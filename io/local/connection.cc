@@ -10,9 +10,11 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/checksum.h"
+#include "engine/base/overloaded.h"
 #include "engine/types/limits.h"
 #include "engine/types/request.h"
 #include "io/service/administration.h"
@@ -188,38 +190,42 @@ bool LocalServer::Connection::Take(absl::string_view frame) {
 }
 
 void LocalServer::Connection::Admit(LocalRequest&& request) {
-  if (++in_flight_ <= kRequestsInFlightMax) return Carry(std::move(request));
-  Reply(AgentReply{.id = request.id,
-                   .answer = {.outcome = Outcome::kBusy,
-                              .text = "too many requests on this connection"}});
-}
-
-void LocalServer::Connection::Carry(LocalRequest&& request) {
+  if (++in_flight_ > kRequestsInFlightMax) {
+    return Refuse(request.id, Outcome::kBusy,
+                  "too many requests on this connection");
+  }
   if (request.has_lifeline && !std::exchange(knows_lifelines_, true)) {
     server_->driver_.Call<&Custodian::OnProxied>(id_);
   }
   // Not kRefused, which a script takes for "another has the lock".
-  const auto refuse = [&](std::string text, bool is_denied) {
-    Reply(AgentReply{
-        .id = request.id,
-        .answer = {.outcome = Outcome::kInvalid, .text = std::move(text)},
-        .is_denied = is_denied});
-  };
   if (!request.refusal.empty())
-    return refuse(std::move(request.refusal), false);
+    return Refuse(request.id, Outcome::kInvalid, std::move(request.refusal));
+  Carry(ToClientRequest(std::move(request)));
+}
+
+void LocalServer::Connection::Refuse(uint64_t id, Outcome outcome,
+                                     std::string text, bool is_denied) {
+  Reply(AgentReply{.id = id,
+                   .answer = {.outcome = outcome, .text = std::move(text)},
+                   .is_denied = is_denied});
+}
+
+void LocalServer::Connection::Carry(ClientRequest&& request) {
   std::string denial = server_->Screen(caller_, from_, request);
-  if (!denial.empty()) return refuse(std::move(denial), true);
-  // As after a stall of this agent. Nobody may know the new secret any more.
-  if (request.new_secret != 0 && HasHungUp(socket_.get(), is_remote())) {
-    return Reply(AgentReply{
-        .id = request.id,
-        .answer = {.outcome = Outcome::kUnavailable,
-                   .text = "the secret was not replaced, because the client "
-                           "has closed its connection"}});
+  if (!denial.empty()) {
+    return Refuse(request.id, Outcome::kInvalid, std::move(denial),
+                  /*is_denied=*/true);
   }
-  if (IsClientRequest(request)) {
+  // As after a stall of this agent. Nobody may know the new secret any more.
+  if (request.is<PassLock>() && HasHungUp(socket_.get(), is_remote())) {
+    return Refuse(request.id, Outcome::kUnavailable,
+                  "the secret was not replaced, because the client "
+                  "has closed its connection");
+  }
+  if (!request.is_for_driver()) {
+    Digest(request);
     return server_->driver_.Call<&Custodian::OnRequest>(
-        server_->driver_.now(), id_, Digest(std::move(request)));
+        server_->driver_.now(), id_, std::move(request));
   }
   const bool is_concurrent =
       translator_ == nullptr || translator_->is_concurrent();
@@ -237,12 +243,13 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
 }
 
 // The secret is the proof that the caller had the other name.
-std::string LocalServer::Connection::NameOf(const LocalRequest& request) const {
+std::string LocalServer::Connection::NameOf(
+    const ClientRequest& request) const {
   const bool is_renamed = request.secret != 0 && !request.first_caller.empty();
   return is_renamed ? request.first_caller : caller_.name();
 }
 
-ClientRequest LocalServer::Connection::Digest(LocalRequest&& request) {
+void LocalServer::Connection::Digest(ClientRequest& request) {
   const auto digest = [](uint64_t secret) {
     return secret == 0 ? 0 : Caller::HolderId("", secret);
   };
@@ -252,67 +259,55 @@ ClientRequest LocalServer::Connection::Digest(LocalRequest&& request) {
                Caller::HolderId(NameOf(request), request.secret),
                digest(request.secret)};
   }
-  const uint64_t holder = IsPortable(request) ? holder_.id : 0;
-  const uint64_t new_holder =
-      request.new_secret == 0
-          ? 0
-          : Caller::HolderId(NameOf(request), request.new_secret);
+  if (auto* const pass = request.as<PassLock>()) {
+    pass->terms.holder = Caller::HolderId(NameOf(request), pass->terms.secret);
+    pass->terms.secret = digest(pass->terms.secret);
+  }
+  request.holder = request.is_portable ? holder_.id : 0;
   request.secret = holder_.digest;
-  request.new_secret = digest(request.new_secret);
-  return ToClientRequest(std::move(request), holder, new_holder);
 }
 
 bool LocalServer::Connection::ServeDeferred() {
   if (is_closed_) return false;
-  LocalRequest request = std::move(deferred_.front());
+  ClientRequest request = std::move(deferred_.front());
   deferred_.pop_front();
   Administer(std::move(request));
   return !deferred_.empty();
 }
 
-void LocalServer::Connection::Administer(LocalRequest&& request) {
+void LocalServer::Connection::Administer(ClientRequest&& request) {
   EngineDriver& driver = service()->driver();
-  LocalReply reply;
-  reply.id = request.id;
-  switch (request.operation) {
-    case LocalOperation::kLeave:
-      return LeaveCluster(*service(), request.is_forced, PassOn(request.id));
-    case LocalOperation::kTransferLeader:
-      return TransferLeader(*service(), std::move(request.member),
-                            PassOn(request.id));
-    case LocalOperation::kKick:
-      return KickMember(*service(), std::move(request.member),
-                        PassOn(request.id));
-    case LocalOperation::kStop:
-      return service()->StopWithoutLeaving(request.is_forced,
-                                           PassOn(request.id));
-    case LocalOperation::kGet:
-      reply.answer =
-          driver.ReadLocally(GetRequest{.key = std::move(request.lock.key),
-                                        .with_events = request.with_events});
-      break;
-    case LocalOperation::kListLocks:
-      reply.answer = driver.ReadLocally(std::move(request.list));
-      break;
-    case LocalOperation::kListMembers:
-      reply.answer = driver.ReadLocally(ListMembersRequest{});
-      break;
-    case LocalOperation::kRecover:
-      reply.answer = driver.Recover(request.is_forced);
-      break;
-    case LocalOperation::kDissolve:
-      reply.answer = driver.Dissolve(request.member, request.is_forced);
-      break;
-    case LocalOperation::kBackup:
-      reply = backup_.Reply(driver, request);
-      break;
-    default:
-      reply.answer.outcome = Outcome::kOk;
-      reply.status = server_->Status();
-      break;
-  }
-  --own_calls_;
-  Reply(std::move(reply));
+  LockService::AnswerCallback done = PassOn(request.id);
+  if (const auto* const read = request.as<ClusterRequest>())
+    return done(driver.ReadLocally(read->body));
+  const auto send = [&](LocalReply&& reply) {
+    reply.id = request.id;
+    --own_calls_;
+    Reply(std::move(reply));
+  };
+  std::visit(
+      Overloaded{
+          [&](StatusRequest) {
+            send({{.answer = {.outcome = Outcome::kOk}}, server_->Status()});
+          },
+          [&](BackupRequest what) { send(backup_.Reply(driver, what)); },
+          [&](LeaveRequest what) {
+            LeaveCluster(*service(), what.is_forced, std::move(done));
+          },
+          [&](StopRequest what) {
+            service()->StopWithoutLeaving(what.is_forced, std::move(done));
+          },
+          [&](const TransferByName& what) {
+            TransferLeader(*service(), what.member, std::move(done));
+          },
+          [&](const KickByName& what) {
+            KickMember(*service(), what.member, std::move(done));
+          },
+          [&](RecoverRequest what) { done(driver.Recover(what.is_confirmed)); },
+          [&](const DissolveRequest& what) {
+            done(driver.Dissolve(what.into, what.is_confirmed));
+          }},
+      *request.as<DriverRequest>());
 }
 
 LockService::AnswerCallback LocalServer::Connection::PassOn(uint64_t id) {

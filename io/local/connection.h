@@ -11,6 +11,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/agent/client_request.h"
 #include "engine/base/chunked_map.h"
 #include "io/local/backup_transfer.h"
 #include "io/local/protocol.h"
@@ -83,14 +84,18 @@ class LocalServer::Connection
   void CarryTranslated();
   void FlushAtEndOfTurn();
   bool Take(absl::string_view frame);
-  // Counts the request, and refuses it if the connection has too many.
+  // Takes a request from a codec and counts it. Refuses it if the connection
+  // has too many, or if the codec has found it invalid.
   void Admit(LocalRequest&& request);
-  void Carry(LocalRequest&& request);
+  void Carry(ClientRequest&& request);
   // What the Custodian does not serve.
-  void Administer(LocalRequest&& request);
-  std::string NameOf(const LocalRequest& request) const;
-  // Replaces its secrets by digests, so that no record has them.
-  ClientRequest Digest(LocalRequest&& request);
+  void Administer(ClientRequest&& request);
+  std::string NameOf(const ClientRequest& request) const;
+  // Sets its holder, and replaces its secrets by digests, so that no record has
+  // them.
+  void Digest(ClientRequest& request);
+  void Refuse(uint64_t id, Outcome outcome, std::string text,
+              bool is_denied = false);
   void Reply(LocalReply&& reply);
   // An answer to the request `id`, to be passed on.
   LockService::AnswerCallback PassOn(uint64_t id);
@@ -126,7 +131,7 @@ class LocalServer::Connection
   size_t in_flight_ = 0;
   size_t own_calls_ = 0;  // of these, for Administer()
   // Nothing more is read while there are any.
-  std::deque<LocalRequest> deferred_;
+  std::deque<ClientRequest> deferred_;
   BackupTransfer backup_;
 };
 

@@ -274,13 +274,13 @@ void LocalServer::Remove(Connection& connection, bool by_peer) {
 }
 
 std::string LocalServer::Screen(const Caller& caller, const Address& from,
-                                LocalRequest& request) {
+                                ClientRequest& request) {
   if (options_.rules == nullptr && remote_ == nullptr) return "";
   return FindDenial(request, [&](const Need& need) -> std::string {
     const absl::Status status = rules().Check(caller, need).status();
     if (status.ok()) return "";
     // The client then renews each lock alone, and that renewal is judged.
-    if (IsAnchor(request.lock.key)) return std::string(status.message());
+    if (IsAnchor(request.key())) return std::string(status.message());
     ++denied_;
     denials_.WriteOncePerHost(driver_.now().fast, LogEvent::kAccessDenied, from,
                               [&] { return WithReason("", status.message()); });

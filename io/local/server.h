@@ -16,6 +16,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
+#include "engine/agent/client_request.h"
 #include "io/local/access_rules.h"
 #include "io/local/client_codec.h"
 #include "io/local/death_watch.h"
@@ -50,7 +51,7 @@ struct LocalServerOptions {
 };
 
 // Serves the programs on this machine: a Unix socket on which they send
-// LocalRequests and get LocalReplies. Programs on other machines do the same
+// ClientRequests and get LocalReplies. Programs on other machines do the same
 // over TLS (server_remote.cc). It knows who asks and what each may ask for; the
 // Custodian decides everything about their locks.
 //
@@ -116,7 +117,7 @@ class LocalServer : private EventLoop::Handler,
 
   // FindDenial() by the rules in force; counts and logs the denials.
   std::string Screen(const Caller& caller, const Address& from,
-                     LocalRequest& request);
+                     ClientRequest& request);
   const AccessRules& rules() const {
     return options_.rules == nullptr ? default_rules_ : *options_.rules;
   }

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/agent/client_request.h"
 #include "engine/base/check.h"
-#include "engine/holder/translation.h"
 #include "io/driver/task_queue.h"
 #include "io/os/fork_guard.h"
 #include "io/os/quiet_thread.h"
@@ -72,7 +72,7 @@ class AgentDriver final : public EngineDriver, private HolderSession::Listener {
   void TakeTurn();
   absl::Duration TimeToWait();
   void AnnounceStanding();
-  absl::StatusOr<LocalReply> CallNow(LocalRequest request);
+  absl::StatusOr<LocalReply> CallNow(RequestBody request);
 
   void OnAnswer(RequestId request, Answer&& answer) override {
     if (!fork_guard_.IsForked())
@@ -200,7 +200,7 @@ void AgentDriver::AnnounceStanding() {
                          .has_session = greeting.has_session});
 }
 
-absl::StatusOr<LocalReply> AgentDriver::CallNow(LocalRequest request) {
+absl::StatusOr<LocalReply> AgentDriver::CallNow(RequestBody request) {
   LocalClient* const client = session_->Borrow();
   if (client == nullptr) {
     return absl::UnavailableError(session_->holder().chooser().problem());
@@ -209,17 +209,15 @@ absl::StatusOr<LocalReply> AgentDriver::CallNow(LocalRequest request) {
 }
 
 Answer AgentDriver::ReadLocally(const Request& request) {
-  LocalRequest local = ToLocalRequest(Request(request));
-  local.is_local = true;
-  absl::StatusOr<LocalReply> reply = CallNow(std::move(local));
+  absl::StatusOr<LocalReply> reply =
+      CallNow(ClusterRequest{request, /*is_local=*/true});
   if (reply.ok()) return std::move(reply->answer);
   return {.outcome = Outcome::kUnavailable,
           .text = absl::StrCat(reply.status().message())};
 }
 
 AgentStatus AgentDriver::Status() {
-  absl::StatusOr<LocalReply> reply =
-      CallNow({.operation = LocalOperation::kStatus});
+  absl::StatusOr<LocalReply> reply = CallNow(StatusRequest());
   if (!reply.ok())
     return {.problems = {absl::StrCat(reply.status().message())}};
   return reply->status.value_or(AgentStatus());

@@ -147,7 +147,7 @@ bool HolderSession::CarryOut(FastInstant now) {
   HolderOutput& out = holder_.output();
   for (auto& [link, request] : out.sends) {
     const auto found = connections_.find(link);
-    if (found != connections_.end()) Send(found->second, request);
+    if (found != connections_.end()) Send(found->second, std::move(request));
   }
   out.sends.clear();
   for (const OpenLink& open : out.opens)
@@ -167,13 +167,12 @@ bool HolderSession::CarryOut(FastInstant now) {
   return has_news_;
 }
 
-void HolderSession::Send(Connection& connection, LocalRequest& request) {
+void HolderSession::Send(Connection& connection, ClientRequest&& request) {
   if (std::exchange(connection.has_greeted, true) ||
       connection.client->is_remote()) {
-    return connection.client->SendAsNumbered(request);
+    return connection.client->SendAsNumbered(std::move(request));
   }
-  request.has_lifeline = true;
-  connection.client->SendFirst(request, lifeline_end_.get());
+  connection.client->SendFirst(std::move(request), lifeline_end_.get());
 }
 
 void HolderSession::Dial(FastInstant now, LinkId link, Connection& connection) {

@@ -99,7 +99,7 @@ class HolderSession {
   void Tell();
   // True if the holder has been told something meanwhile.
   bool CarryOut(FastInstant now);
-  void Send(Connection& connection, LocalRequest& request);
+  void Send(Connection& connection, ClientRequest&& request);
   void Dial(FastInstant now, LinkId link, Connection& connection);
   void Flush(FastInstant now, LinkId link, Connection& connection);
   void Fail(FastInstant now, LinkId link, absl::Status status);

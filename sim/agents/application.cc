@@ -16,8 +16,8 @@ namespace {
 // A release that goes to any other foreign agent is the holder's fault.
 void NoteStrayRelease(const Application::Witnesses& witnesses,
                       const AgentChooser::Link* link,
-                      const LocalRequest& request) {
-  if (request.operation != LocalOperation::kRelease || request.token.IsNone() ||
+                      const ClientRequest& request) {
+  if (!request.is<GrantRequest::Release>() || request.token().IsNone() ||
       link == nullptr)
     return;
   const Greeting agent = link->greeting.value_or(Greeting());
@@ -25,7 +25,7 @@ void NoteStrayRelease(const Application::Witnesses& witnesses,
     if (agent.cluster.IsNone() || cluster == agent.cluster) continue;
     const LockTable& table = witnesses.judge->table(cluster);
     const Answer held =
-        table.Get({request.lock.key, request.token}, table.time());
+        table.Get({std::string(request.key()), request.token()}, table.time());
     for (const LockInfo& lock : held.locks) {
       if (lock.holder_name == agent.member_name)
         witnesses.answers->NoteOutOfReach(lock.owner);
@@ -152,7 +152,8 @@ void Application::SendRaw(const World& world, LocalRequest request) {
   const AgentChooser::Link* const link = holder_.chooser().active();
   if (link == nullptr) return;
   request.secret = id_.value();
-  holder_.output().sends.push_back({link->id, std::move(request)});
+  holder_.output().sends.push_back(
+      {link->id, ToClientRequest(std::move(request))});
   due_ = world.now();
 }
 
@@ -204,11 +205,9 @@ void Application::RunTurn(const World& world) {
 // The idempotency key begins with the salt plus the number of the request.
 void Application::NoteCancellations() {
   for (const auto& [link, request] : holder_.output().sends) {
-    const std::string& key = request.idempotency_key;
-    if (request.operation != LocalOperation::kRelease || key.empty() ||
-        cluster_.IsNone()) {
-      continue;
-    }
+    const auto* const cancel = request.as<CancelAcquire>();
+    if (cancel == nullptr || cluster_.IsNone()) continue;
+    const std::string& key = cancel->idempotency_key;
     const RequestId number(std::stoull(key, nullptr, 16) - (id_.value() << 32));
     witnesses_.answers->NoteUndoing(
         Label(number), cluster_,
@@ -218,13 +217,14 @@ void Application::NoteCancellations() {
 
 void Application::NoteSharedRenewals() {
   for (const auto& [link, request] : holder_.output().sends) {
-    if (request.shared == nullptr) continue;
+    const auto* const renew = request.as<GrantRequest::Renew>();
+    if (renew == nullptr || renew->shared == nullptr) continue;
     std::set<FencingToken> wanted;
     for (const auto& [token, held] : held_) {
       if (held.stop_at == RealInstant::Never()) wanted.insert(token);
     }
     witnesses_.judge->shared_renewals().ObserveSending(
-        request.token, request.shared->number, std::move(wanted));
+        request.token(), renew->shared->number, std::move(wanted));
   }
 }
 

@@ -15,7 +15,7 @@ namespace cachalot::local_fuzz {
 void TakeInput(const std::string& input) {
   if (const auto request = DecodeLocalRequest(input); request.ok()) {
     static const AccessRules rules = *AccessRules::Parse("user:0 administer *");
-    for (const Need& need : NeedsOf(*request)) {
+    for (const Need& need : NeedsOf(ToClientRequest(LocalRequest(*request)))) {
       const absl::Status denied =
           rules.Check(Caller::OfCertificate("a"), need).status();
       CHECK(!denied.ok());

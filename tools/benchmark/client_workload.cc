@@ -31,8 +31,9 @@ constexpr absl::Duration kLeaseTtl = absl::Seconds(30);
 constexpr char kOwnKey[] = "bench-interface";
 
 absl::StatusOr<FencingToken> CallOk(LocalClient& client,
-                                    const LocalRequest& request) {
-  const absl::StatusOr<LocalReply> reply = client.Call(request, kCallTimeout);
+                                    ClientRequest request) {
+  const absl::StatusOr<LocalReply> reply =
+      client.Call(ToLocalRequest(std::move(request)), kCallTimeout);
   if (!reply.ok()) return reply.status();
   if (reply->answer.outcome == Outcome::kOk) return reply->answer.token;
   return absl::UnavailableError(absl::StrCat(OutcomeName(reply->answer.outcome),
@@ -41,12 +42,10 @@ absl::StatusOr<FencingToken> CallOk(LocalClient& client,
 
 absl::Status PairLocally(LocalClient& client) {
   const absl::StatusOr<FencingToken> token =
-      CallOk(client, {.operation = LocalOperation::kAcquire,
-                      .lock = {.key = kOwnKey, .ttl = kLeaseTtl}});
+      CallOk(client, {.what = AcquireLock{{.key = kOwnKey, .ttl = kLeaseTtl}}});
   if (!token.ok()) return token.status();
-  return CallOk(client, {.operation = LocalOperation::kRelease,
-                         .lock = {.key = kOwnKey},
-                         .token = *token})
+  return CallOk(client, {.what = GrantRequest{kOwnKey, *token, "",
+                                              GrantRequest::Release()}})
       .status();
 }
 
@@ -166,31 +165,27 @@ absl::StatusOr<CrowdFigures> MeasureCrowd(AgentCluster& cluster, int clients,
   const int64_t term = find_term();
   const pid_t agent = cluster.ProcessOf(0).pid();
   const double kib_before = ReadKibOf(agent, "VmRSS:");
-  std::vector<std::pair<std::unique_ptr<LocalClient>, LocalRequest>> crowd;
+  std::vector<std::pair<std::unique_ptr<LocalClient>, GrantRequest>> crowd;
   for (int i = 0; i < clients; ++i) {
     auto client = LocalClient::Connect(cluster.SocketOf(0));
     if (!client.ok()) return client.status();
-    LocalRequest request = {
-        .operation = LocalOperation::kAcquire,
-        .lock = {.key = absl::StrCat("crowd-", clients, "-", i),
-                 .ttl = kLeaseTtl},
-        .release_on_disconnect = true,
-        .keep_renewed = true,
-        .is_portable = true};
-    const absl::StatusOr<FencingToken> token = CallOk(**client, request);
+    const std::string key = absl::StrCat("crowd-", clients, "-", i);
+    const AcquireLock acquire = {{.key = key, .ttl = kLeaseTtl},
+                                 {.binding = GrantTerms::Binding::kConnection,
+                                  .renewer = GrantTerms::Renewer::kMember}};
+    const absl::StatusOr<FencingToken> token =
+        CallOk(**client, {.what = acquire, .is_portable = true});
     if (!token.ok()) return token.status();
-    request = {.operation = LocalOperation::kAwaitRevocation,
-               .lock = {.key = request.lock.key},
-               .token = *token};
-    (*client)->Send(request);
-    request.operation = LocalOperation::kCheck;
-    crowd.emplace_back(*std::move(client), std::move(request));
+    (*client)->Send(GrantRequest{
+        key, *token, "", GrantRequest::AwaitLoss{.or_revocation = true}});
+    crowd.emplace_back(*std::move(client),
+                       GrantRequest{key, *token, "", GrantRequest::Check()});
   }
   const WaitDeadline end = WaitDeadline::After(duration);
   do {
     const WaitDeadline next = WaitDeadline::After(absl::Seconds(1));
     for (const auto& [client, check] : crowd) {
-      if (const absl::Status status = CallOk(*client, check).status();
+      if (const absl::Status status = CallOk(*client, {.what = check}).status();
           !status.ok())
         return status;
     }

@@ -66,19 +66,17 @@ class Client {
         agent = *std::move(connected);
         key = absl::StrCat(key_, "-", ++agents);
       }
-      const absl::StatusOr<LocalReply> granted =
-          agent->Call({.operation = LocalOperation::kAcquire,
-                       .lock = {.key = key, .ttl = absl::Minutes(1)},
-                       .release_on_disconnect = true},
-                      CallTimeout());
+      const absl::StatusOr<LocalReply> granted = agent->Call(
+          AcquireLock{{.key = key, .ttl = absl::Minutes(1)},
+                      {.binding = GrantTerms::Binding::kConnection}},
+          CallTimeout());
       if (!granted.ok()) {
         agent.reset();
       } else if (granted->answer.outcome == Outcome::kOk) {
         Note(Clock::now());
         const absl::StatusOr<LocalReply> released =
-            agent->Call({.operation = LocalOperation::kRelease,
-                         .lock = {.key = key},
-                         .token = granted->answer.token},
+            agent->Call(GrantRequest{key, granted->answer.token, "",
+                                     GrantRequest::Release()},
                         CallTimeout());
         if (!released.ok()) agent.reset();
       }

@@ -38,13 +38,12 @@ absl::StatusOr<absl::Duration> MeasureReconnect(const AgentCluster& cluster,
     client =
         LocalClient::ConnectRemote(agent, security, {.timeout = kPatience});
     if (!client.ok()) return;
-    const absl::StatusOr<LocalReply> reply =
-        (*client)->Call({.operation = LocalOperation::kAcquire,
-                         .lock = {.key = absl::StrCat("reconnect-", i),
-                                  .ttl = kPatience,
-                                  .wait = kPatience},
-                         .release_on_disconnect = true},
-                        kPatience);
+    const absl::StatusOr<LocalReply> reply = (*client)->Call(
+        AcquireLock{{.key = absl::StrCat("reconnect-", i),
+                     .ttl = kPatience,
+                     .wait = kPatience},
+                    {.binding = GrantTerms::Binding::kConnection}},
+        kPatience);
     if (!reply.ok()) {
       client = reply.status();
     } else if (reply->answer.outcome != Outcome::kOk) {

@@ -57,6 +57,7 @@ std::string DescribeRequest(const ClientRequest& request) {
             return absl::StrCat("verify ", what.key, " ",
                                 what.token.ToString());
           },
+          [](const DriverRequest&) { return std::string("ask the driver"); },
           [](const ClusterRequest& what) {
             return Describer::Describe(what.body);
           }},

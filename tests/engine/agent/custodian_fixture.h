@@ -48,8 +48,9 @@ class CustodianTest : public testing::Test {
   uint64_t Send(ConnectionId id, LocalRequest request) {
     request.id = ++last_id_;
     request.is_portable = true;
-    const uint64_t holder = 100 + request.secret;
-    custodian_.OnRequest(now_, id, ToClientRequest(std::move(request), holder));
+    ClientRequest typed = ToClientRequest(std::move(request));
+    typed.holder = 100 + typed.secret;
+    custodian_.OnRequest(now_, id, std::move(typed));
     Pass();
     return last_id_;
   }

@@ -56,7 +56,7 @@ class LeaseHolderTest : public testing::Test {
     }
     for (auto& [link, request] : out.sends) {
       if (!request.is_greeting) {
-        sent_.push_back({link, std::move(request)});
+        sent_.push_back({link, ToLocalRequest(std::move(request))});
       } else if (!silent_.contains(link)) {
         AgentReply reply = {.id = request.id};
         reply.greeting.Make() = greetings_[agents_.at(link)];

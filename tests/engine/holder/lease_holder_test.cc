@@ -668,7 +668,8 @@ class LockSearchTest : public LeaseHolderTest {
   Outcome Search(LocalRequest request, std::map<size_t, Outcome> outcomes) {
     holder_ = LeaseHolder({.agents = 2, .role = HolderRole::kScript});
     Turn();
-    LockSearch search(now_, std::move(request), absl::Seconds(5), holder_);
+    LockSearch search(now_, ToClientRequest(std::move(request)),
+                      absl::Seconds(5), holder_);
     for (int turn = 0; turn < 1000; ++turn) {
       Turn();
       for (; answered_ < sent_.size(); ++answered_) {

@@ -53,27 +53,15 @@ std::string RefusalInWords(absl::string_view doing, const Answer& answer) {
 }
 
 // Whether nothing is changed, so that it does not matter if it happened.
-bool IsRead(LocalOperation operation) {
-  return operation == LocalOperation::kListLocks ||
-         operation == LocalOperation::kListMembers ||
-         operation == LocalOperation::kListWaiters ||
-         operation == LocalOperation::kGet ||
-         operation == LocalOperation::kVerify ||
-         operation == LocalOperation::kStatus;
-}
-
-bool EndsAgent(LocalOperation operation) {
-  return operation == LocalOperation::kLeave ||
-         operation == LocalOperation::kStop;
-}
-
 // Errors: Unavailable (the request was not sent, or only reads), Unknown (no
 // answer; it may have happened).
 absl::StatusOr<LocalReply> Ask(const ClientOptions& options,
-                               LocalClient& client, LocalRequest request,
+                               LocalClient& client, ClientRequest request,
                                const WaitDeadline& deadline) {
-  const bool is_read = IsRead(request.operation);
-  const uint64_t id = client.Send(std::move(request));
+  const bool is_read =
+      request.is<ListLocksRequest, ListMembersRequest, ListWaitersRequest,
+                 GetRequest, VerifyToken, StatusRequest>();
+  const uint64_t id = client.Send(std::move(request.what));
   const absl::Status flushed = client.Flush(deadline.left());
   if (!flushed.ok()) return flushed;
   absl::StatusOr<std::optional<LocalReply>> reply = Await(client, id, deadline);
@@ -189,8 +177,9 @@ Answer NoAnswer(const absl::Status& status) {
   return answer;
 }
 
-Asked AskOrRefuse(const ClientOptions& options, LocalRequest request,
+Asked AskOrRefuse(const ClientOptions& options, RequestBody body,
                   absl::string_view doing) {
+  ClientRequest request = {.what = std::move(body)};
   const auto refuse = [&](const Answer& answer) {
     return Asked{.exit_code = Refuse(options, doing, answer)};
   };
@@ -199,7 +188,7 @@ Asked AskOrRefuse(const ClientOptions& options, LocalRequest request,
       ConnectToAgent(options, deadline);
   if (!client.ok()) return refuse(NoAnswer(client.status()));
   FileDescriptor process;
-  if (EndsAgent(request.operation) && !(*client)->is_remote()) {
+  if (request.is<LeaveRequest, StopRequest>() && !(*client)->is_remote()) {
     process = FileDescriptor(static_cast<int>(
         syscall(SYS_pidfd_open, (*client)->agent().process, 0)));
   }
@@ -226,7 +215,7 @@ absl::StatusOr<FencingToken> ParseToken(absl::string_view typed) {
 }
 
 std::optional<LocalReply> AskQuietly(const ClientOptions& options,
-                                     LocalRequest request) {
+                                     RequestBody request) {
   const auto client =
       ConnectToAgent(options, WaitDeadline::After(options.timeout));
   if (!client.ok()) return std::nullopt;

@@ -38,7 +38,7 @@ struct ClientOptions {
 };
 
 inline constexpr char kProgram[] = "cachalot";
-// Has the LocalRequest::secret of its lock in the environment of a job.
+// Has the ClientRequest::secret of its lock in the environment of a job.
 inline constexpr char kJobSecretVariable[] = "CACHALOT_JOB_SECRET";
 
 // Writes one line to standard output. Text that may hold any bytes (keys,
@@ -76,7 +76,7 @@ struct Asked {
   // Not open if the kernel is too old.
   FileDescriptor process;
 };
-Asked AskOrRefuse(const ClientOptions& options, LocalRequest request,
+Asked AskOrRefuse(const ClientOptions& options, RequestBody body,
                   absl::string_view doing);
 // Waits for that, since the next agent needs the ports and the state directory.
 // False if it still runs after `patience`, or an interrupt came.
@@ -84,7 +84,7 @@ bool HasEnded(const Asked& asked, absl::Duration patience);
 
 // For an addition to a command's output. Nothing unless the answer is kOk.
 std::optional<LocalReply> AskQuietly(const ClientOptions& options,
-                                     LocalRequest request);
+                                     RequestBody request);
 
 // Prints that the request was not granted, for people or for machines.
 ExitCode Refuse(const ClientOptions& options, absl::string_view doing,

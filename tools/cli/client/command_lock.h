@@ -20,7 +20,7 @@ namespace cachalot::tools {
 // knows it.
 class CommandLock : public WatchedLock, private HolderSession::Listener {
  public:
-  // `secret`: see LocalRequest. Nothing is asked before Acquire().
+  // `secret`: see ClientRequest. Nothing is asked before Acquire().
   CommandLock(const ClientOptions& options, HolderRole role,
               uint64_t secret = 0)
       : options_(options), role_(role), secret_(secret) {}

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
@@ -73,7 +74,7 @@ Answer CommandSession::Ask(Request request) {
   return *std::exchange(answer_, std::nullopt);
 }
 
-Answer CommandSession::Search(LocalRequest request) {
+Answer CommandSession::Search(ClientRequest request) {
   if (const absl::Status opened = Open(); !opened.ok()) return NoAnswer(opened);
   LeaseHolder& holder = session_->holder();
   LockSearch search(session_->ReadClock().fast, std::move(request),
@@ -95,15 +96,17 @@ void CommandSession::OnAnswer(RequestId request, Answer&& answer) {
     answer_ = std::move(answer);
 }
 
-Asked ActOnLock(const ClientOptions& options, LocalRequest request,
-                absl::string_view doing) {
+Asked ActOnLock(const ClientOptions& options, GrantRequest request,
+                absl::string_view doing, uint64_t secret) {
   // The watchdog of a job may be moving its lock to another agent.
-  request.is_portable =
-      request.operation == LocalOperation::kSetValue &&
+  const bool is_portable =
+      std::holds_alternative<GrantRequest::Write>(request.what) &&
       !Environment(kJobSecretVariable).empty() &&
       request.token.ToString() == Environment("CACHALOT_TOKEN");
-  Answer answer =
-      CommandSession(options, HolderRole::kScript).Search(std::move(request));
+  Answer answer = CommandSession(options, HolderRole::kScript)
+                      .Search({.secret = secret,
+                               .what = std::move(request),
+                               .is_portable = is_portable});
   if (answer.outcome != Outcome::kOk)
     return {.exit_code = Refuse(options, doing, answer)};
   return {.reply = LocalReply{{.answer = std::move(answer)}}};

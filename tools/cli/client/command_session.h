@@ -20,7 +20,7 @@ absl::StatusOr<std::unique_ptr<HolderSession>> OpenSession(
     const ClientOptions& options, const HolderOptions& holder,
     HolderSession::Listener* listener, absl::Duration patience);
 
-// A random LocalRequest::secret.
+// A random ClientRequest::secret.
 uint64_t DrawSecret();
 
 // The requests of a command, one at a time, through a LeaseHolder.
@@ -35,7 +35,7 @@ class CommandSession : private HolderSession::Listener {
   Answer Ask(Request request);
   // For a lock of another process, at whichever agent has it. Only once, and
   // instead of Ask().
-  Answer Search(LocalRequest request);
+  Answer Search(ClientRequest request);
   // Whether the last answer is from no agent.
   bool is_cut_off() const { return is_cut_off_; }
 
@@ -54,8 +54,8 @@ class CommandSession : private HolderSession::Listener {
 };
 
 // As AskOrRefuse(), to renew, release or write a lock of another process.
-Asked ActOnLock(const ClientOptions& options, LocalRequest request,
-                absl::string_view doing);
+Asked ActOnLock(const ClientOptions& options, GrantRequest request,
+                absl::string_view doing, uint64_t secret = 0);
 
 }  // namespace cachalot::tools
 

@@ -36,15 +36,13 @@ absl::Status StatusOf(const absl::StatusOr<LocalReply>& reply) {
 // A job has a recorded tick or a status. Returns whether there are more.
 absl::StatusOr<bool> ListJobs(LocalClient& client, const JobQuery& query,
                               const WaitDeadline& deadline, ListedJobs& jobs) {
-  LocalRequest request = {.operation = LocalOperation::kListLocks,
-                          .list = {.prefix = kCronPrefix},
-                          .is_local = query.is_local};
+  ListLocksRequest request = {.prefix = kCronPrefix};
   while (true) {
     const absl::StatusOr<LocalReply> page =
-        client.Call(request, deadline.left());
+        client.Call(ClusterRequest{request, query.is_local}, deadline.left());
     if (absl::Status status = StatusOf(page); !status.ok()) return status;
     for (const LockInfo& lock : page->answer.locks) {
-      request.list.after = lock.key;
+      request.after = lock.key;
       absl::string_view name = absl::StripPrefix(lock.key, kCronPrefix);
       const bool is_status = absl::ConsumeSuffix(&name, kJobStatusSuffix);
 
@@ -64,9 +62,8 @@ absl::StatusOr<bool> ListJobs(LocalClient& client, const JobQuery& query,
 absl::StatusOr<bool> FindJob(LocalClient& client, const JobQuery& query,
                              const WaitDeadline& deadline, ListedJobs& jobs) {
   const absl::StatusOr<LocalReply> reply =
-      client.Call({.operation = LocalOperation::kGet,
-                   .lock = {.key = kCronPrefix + query.name},
-                   .is_local = query.is_local},
+      client.Call(ClusterRequest{GetRequest{.key = kCronPrefix + query.name},
+                                 query.is_local},
                   deadline.left());
   if (absl::Status status = StatusOf(reply); !status.ok()) return status;
   ListedJob& job = jobs[query.name];
@@ -82,11 +79,10 @@ absl::Status ReadStatuses(LocalClient& client, bool is_local,
   while (true) {
     for (; next != jobs.end() && open.size() < kStatusReadsAtOnce; ++next) {
       if (!next->second.has_status) continue;
-      const uint64_t id =
-          client.Send({.operation = LocalOperation::kGet,
-                       .lock = {.key = absl::StrCat(kCronPrefix, next->first,
-                                                    kJobStatusSuffix)},
-                       .is_local = is_local});
+      const uint64_t id = client.Send(ClusterRequest{
+          GetRequest{
+              .key = absl::StrCat(kCronPrefix, next->first, kJobStatusSuffix)},
+          is_local});
       open[id] = &next->second;
     }
     if (open.empty()) return absl::OkStatus();

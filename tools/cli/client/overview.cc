@@ -160,7 +160,7 @@ std::string CutLines(absl::string_view text, size_t columns) {
 
 }  // namespace
 
-std::optional<LocalReply> OverviewReader::Ask(LocalRequest request,
+std::optional<LocalReply> OverviewReader::Ask(RequestBody request,
                                               Overview& view) {
   if (client_ == nullptr) return std::nullopt;
   auto reply = client_->Call(std::move(request), deadline_.left());
@@ -185,14 +185,14 @@ Overview OverviewReader::Read(const std::string& prefix, const std::string& key,
     }
     client_ = *std::move(client);
   }
-  using enum LocalOperation;
   Overview view;
-  if (auto reply = Ask({.operation = kStatus}, view)) {
+  if (auto reply = Ask(StatusRequest(), view)) {
     view.status = reply->status;
   }
   if (!view.status.has_value()) return view;
   view.problems = view.status->problems;
-  if (auto reply = Ask({.operation = kListMembers, .is_local = true}, view)) {
+  if (auto reply =
+          Ask(ClusterRequest{ListMembersRequest(), /*is_local=*/true}, view)) {
     view.members = std::move(reply->answer.members);
     absl::c_sort(view.members, [](const auto& a, const auto& b) {
       return std::tie(b.role, a.state, a.name) <
@@ -203,11 +203,10 @@ Overview OverviewReader::Read(const std::string& prefix, const std::string& key,
   const bool is_local = view.status->role != MemberRole::kMember;
   ReadLocks(prefix, is_local, view);
   if (!key.empty()) {
-    if (auto reply = Ask({.operation = kGet,
-                          .lock = {.key = key},
-                          .with_events = true,
-                          .is_local = is_local},
-                         view)) {
+    if (auto reply =
+            Ask(ClusterRequest{GetRequest{.key = key, .with_events = true},
+                               is_local},
+                view)) {
       view.story = LockState::From(reply->answer);
       view.story->value.clear();
       HideValues(view.story->events);
@@ -221,18 +220,16 @@ Overview OverviewReader::Read(const std::string& prefix, const std::string& key,
 // separately, and come first.
 void OverviewReader::ReadLocks(const std::string& prefix, bool is_local,
                                Overview& view) {
-  LocalRequest list = {.operation = LocalOperation::kListLocks,
-                       .list = {.prefix = prefix, .limit = Overview::kLocksMax},
-                       .is_local = is_local};
-  std::optional<LocalReply> page = Ask(list, view);
+  ListLocksRequest list = {.prefix = prefix, .limit = Overview::kLocksMax};
+  std::optional<LocalReply> page = Ask(ClusterRequest{list, is_local}, view);
   if (!page.has_value()) return;
   std::vector<LockInfo>& locks = view.locks = std::move(page->answer.locks);
   view.has_more_locks = page->answer.more;
   if (IsOfJob(prefix)) return;
   if (view.has_more_locks && !locks.empty() && IsOfJob(locks.back().key)) {
-    list.list.after = kCronPrefix;
-    list.list.after.resize(limits::kKeyBytesMax, '\xff');
-    if (page = Ask(list, view); page.has_value())
+    list.after = kCronPrefix;
+    list.after.resize(limits::kKeyBytesMax, '\xff');
+    if (page = Ask(ClusterRequest{list, is_local}, view); page.has_value())
       absl::c_move(page->answer.locks, std::back_inserter(locks));
   }
   std::erase_if(locks, [](const LockInfo& lock) {
@@ -249,9 +246,7 @@ void OverviewReader::ReadLocks(const std::string& prefix, bool is_local,
 // Looks back over more and more entries, until there are enough events, or the
 // leader does not have them.
 void OverviewReader::ReadEvents(const std::string& prefix, Overview& view) {
-  LocalRequest watch = {.operation = LocalOperation::kWatch,
-                        .lock = {.key = prefix},
-                        .is_prefix = true};
+  WatchRequest watch = {.key = prefix, .is_prefix = true};
   std::optional<LocalReply> reply = Ask(watch, view);
   if (!reply.has_value()) return;
   watch.from = reply->answer.news.next;

@@ -40,7 +40,7 @@ class OverviewReader {
 
  private:
   // Adds a refusal to the problems.
-  std::optional<LocalReply> Ask(LocalRequest request, Overview& view);
+  std::optional<LocalReply> Ask(RequestBody request, Overview& view);
   void ReadLocks(const std::string& prefix, bool is_local, Overview& view);
   void ReadEvents(const std::string& prefix, Overview& view);
 

@@ -46,7 +46,7 @@ std::string InWords(const MemberInfo& member) {
 // As the leader has them; nothing if it does not answer.
 std::optional<size_t> CountVoters(const ClientOptions& options) {
   const std::optional<LocalReply> reply =
-      AskQuietly(options, {.operation = LocalOperation::kListMembers});
+      AskQuietly(options, ClusterRequest{ListMembersRequest()});
   if (!reply.has_value()) return std::nullopt;
   return absl::c_count_if(reply->answer.members, [](const MemberInfo& member) {
     return member.role >= MemberRole::kVoter;
@@ -56,8 +56,7 @@ std::optional<size_t> CountVoters(const ClientOptions& options) {
 // The status of an agent that knows the orders of release 0.10.0. An older one
 // would close the connection without a reason.
 Asked AskRecentAgent(const ClientOptions& options, absl::string_view doing) {
-  Asked asked =
-      AskOrRefuse(options, {.operation = LocalOperation::kStatus}, doing);
+  Asked asked = AskOrRefuse(options, StatusRequest(), doing);
   if (asked.reply.has_value() &&
       asked.reply->status.value_or(AgentStatus()).token_bound.IsNone()) {
     asked.reply.reset();
@@ -73,9 +72,7 @@ Asked AskRecentAgent(const ClientOptions& options, absl::string_view doing) {
 
 ExitCode TransferLeader(const ClientOptions& options,
                         const AdminArguments& arguments) {
-  const Asked asked = AskOrRefuse(options,
-                                  {.operation = LocalOperation::kTransferLeader,
-                                   .member = arguments.member},
+  const Asked asked = AskOrRefuse(options, TransferByName{arguments.member},
                                   "cannot transfer the leadership");
   if (!asked.reply.has_value()) return asked.exit_code;
   const Answer& answer = asked.reply->answer;
@@ -90,9 +87,9 @@ ExitCode TransferLeader(const ClientOptions& options,
 }
 
 ExitCode Kick(const ClientOptions& options, const AdminArguments& arguments) {
-  const Asked asked = AskOrRefuse(
-      options, {.operation = LocalOperation::kKick, .member = arguments.member},
-      absl::StrCat("cannot kick ", Escape(arguments.member)));
+  const Asked asked =
+      AskOrRefuse(options, KickByName{arguments.member},
+                  absl::StrCat("cannot kick ", Escape(arguments.member)));
   if (!asked.reply.has_value()) return asked.exit_code;
   const Answer& answer = asked.reply->answer;
   const MemberInfo member = MemberOf(answer);
@@ -118,10 +115,8 @@ ExitCode Kick(const ClientOptions& options, const AdminArguments& arguments) {
 
 ExitCode Stop(const ClientOptions& options, const AdminArguments& arguments) {
   constexpr char kDoing[] = "cannot stop the agent";
-  const Asked asked = AskOrRefuse(
-      options,
-      {.operation = LocalOperation::kStop, .is_forced = arguments.force},
-      kDoing);
+  const Asked asked =
+      AskOrRefuse(options, StopRequest{arguments.force}, kDoing);
   if (!asked.reply.has_value()) return asked.exit_code;
   if (!HasEnded(asked, options.timeout)) {
     return Refuse(
@@ -151,10 +146,8 @@ ExitCode Stop(const ClientOptions& options, const AdminArguments& arguments) {
 
 ExitCode Recover(const ClientOptions& options,
                  const AdminArguments& arguments) {
-  const Asked asked = AskOrRefuse(
-      options,
-      {.operation = LocalOperation::kRecover, .is_forced = arguments.yes},
-      "cannot recover");
+  const Asked asked =
+      AskOrRefuse(options, RecoverRequest{arguments.yes}, "cannot recover");
   if (!asked.reply.has_value()) return asked.exit_code;
   const Answer& answer = asked.reply->answer;
   if (options.json) {
@@ -186,9 +179,8 @@ ExitCode RaiseTokens(const ClientOptions& options,
   if (!floor.ok()) return Fail(kProgram, floor.status());
   Asked asked = AskRecentAgent(options, kDoing);
   if (!asked.reply.has_value()) return asked.exit_code;
-  asked = AskOrRefuse(
-      options, {.operation = LocalOperation::kRaiseTokens, .token = *floor},
-      kDoing);
+  asked =
+      AskOrRefuse(options, ClusterRequest{RaiseTokensRequest{*floor}}, kDoing);
   if (!asked.reply.has_value()) return asked.exit_code;
   if (options.json) {
     return Finish(WriteJson({{"outcome", OutcomeName(Outcome::kOk)},
@@ -207,8 +199,8 @@ ExitCode EndQuarantine(const ClientOptions& options,
   absl::Duration left = asked.reply->status->quarantine;
   std::string words = "this agent knows of no quarantine\n";
   if (arguments.yes) {
-    asked = AskOrRefuse(options, {.operation = LocalOperation::kEndQuarantine},
-                        kDoing);
+    asked =
+        AskOrRefuse(options, ClusterRequest{EndQuarantineRequest()}, kDoing);
     if (!asked.reply.has_value()) return asked.exit_code;
     left = absl::ZeroDuration();
     words = "the quarantine is over: the cluster grants locks\n";

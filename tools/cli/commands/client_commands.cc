@@ -62,12 +62,11 @@ std::string LeaderInWords(const AgentStatus& status) {
 // All pages of the list.
 Asked AskForLocks(const ClientOptions& options,
                   const ListArguments& arguments) {
-  LocalRequest request = {.operation = LocalOperation::kListLocks,
-                          .list = {.prefix = arguments.prefix},
-                          .is_local = arguments.local};
+  ListLocksRequest request = {.prefix = arguments.prefix};
   std::vector<LockInfo> locks;
   while (true) {
-    Asked page = AskOrRefuse(options, request, "locks");
+    Asked page =
+        AskOrRefuse(options, ClusterRequest{request, arguments.local}, "locks");
     if (!page.reply.has_value()) return page;
     Answer& answer = page.reply->answer;
     for (LockInfo& lock : answer.locks) locks.push_back(std::move(lock));
@@ -79,8 +78,8 @@ Asked AskForLocks(const ClientOptions& options,
       answer.locks = std::move(locks);
       return page;
     }
-    request.list.after = locks.back().key;
-    request.list.after_token = locks.back().token;
+    request.after = locks.back().key;
+    request.after_token = locks.back().token;
   }
 }
 
@@ -96,11 +95,10 @@ std::string UnheldInWords(const std::vector<LockInfo>& locks) {
 
 // All pages of the queue of a key, with who holds it.
 Asked AskForWaiters(const ClientOptions& options, const std::string& key) {
-  LocalRequest request = {.operation = LocalOperation::kListWaiters,
-                          .lock = {.key = key}};
+  ListWaitersRequest request = {.key = key};
   std::vector<WaiterInfo> waiters;
   while (true) {
-    Asked page = AskOrRefuse(options, request, "waiters");
+    Asked page = AskOrRefuse(options, ClusterRequest{request}, "waiters");
     if (!page.reply.has_value()) return page;
     Answer& answer = page.reply->answer;
     const bool is_last = !answer.more || answer.waiters.empty();
@@ -163,8 +161,7 @@ ExitCode ListLocks(const ClientOptions& options,
 ExitCode ListMembers(const ClientOptions& options,
                      const ListArguments& arguments) {
   const Asked asked = AskOrRefuse(
-      options,
-      {.operation = LocalOperation::kListMembers, .is_local = arguments.local},
+      options, ClusterRequest{ListMembersRequest(), arguments.local},
       "members");
   if (!asked.reply.has_value()) return asked.exit_code;
   const std::vector<MemberInfo> members =
@@ -188,8 +185,7 @@ ExitCode ListMembers(const ClientOptions& options,
   }
   const absl::Status written = WriteOutput(table.ToString());
   // Not on stdout, where scripts count the lines.
-  const std::optional<LocalReply> reply =
-      AskQuietly(options, {.operation = LocalOperation::kStatus});
+  const std::optional<LocalReply> reply = AskQuietly(options, StatusRequest());
   if (reply.has_value() && reply->status.has_value() &&
       !reply->status->upgrade.pending.empty()) {
     Complain("upgrade: " + UpgradeInWords(reply->status->upgrade));
@@ -198,8 +194,8 @@ ExitCode ListMembers(const ClientOptions& options,
 }
 
 ExitCode ShowStatus(const ClientOptions& options) {
-  const Asked asked = AskOrRefuse(
-      options, {.operation = LocalOperation::kStatus}, "cannot get the status");
+  const Asked asked =
+      AskOrRefuse(options, StatusRequest(), "cannot get the status");
   if (!asked.reply.has_value()) return asked.exit_code;
   if (!asked.reply->status.has_value()) {
     return Refuse(options, "cannot get the status",
@@ -274,9 +270,8 @@ ExitCode ShowStatus(const ClientOptions& options) {
 }
 
 ExitCode Leave(const ClientOptions& options, bool is_forced) {
-  const Asked asked = AskOrRefuse(
-      options, {.operation = LocalOperation::kLeave, .is_forced = is_forced},
-      "cannot leave");
+  const Asked asked =
+      AskOrRefuse(options, LeaveRequest{is_forced}, "cannot leave");
   if (!asked.reply.has_value()) return asked.exit_code;
   // An embedding program may have other things to do.
   static_cast<void>(HasEnded(asked, EndPatience()));

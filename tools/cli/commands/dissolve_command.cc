@@ -22,7 +22,7 @@ bool AwaitDissolution(const ClientOptions& options, ClusterId cluster,
   const absl::Time end = absl::Now() + timeout;
   while (absl::Now() < end) {
     const std::optional<LocalReply> reply =
-        AskQuietly(options, {.operation = LocalOperation::kStatus});
+        AskQuietly(options, StatusRequest());
     if (!reply.has_value() || !reply->status.has_value()) return false;
     if (reply->status->cluster != cluster) return true;
     absl::SleepFor(kDissolutionPoll);
@@ -42,8 +42,7 @@ ExitCode Dissolve(const ClientOptions& options,
                    .text = "several agents are listed; name one of the cluster "
                            "that is to end with --agent"});
   }
-  const Asked before =
-      AskOrRefuse(options, {.operation = LocalOperation::kStatus}, kDoing);
+  const Asked before = AskOrRefuse(options, StatusRequest(), kDoing);
   if (!before.reply.has_value()) return before.exit_code;
   const AgentStatus status = before.reply->status.value_or(AgentStatus());
   // An older agent would close the connection without a reason.
@@ -54,11 +53,8 @@ ExitCode Dissolve(const ClientOptions& options,
          .text = "this agent reports no other cluster; ask a voter of release "
                  "0.12.0 or later whose `cachalot status` names one"});
   }
-  const Asked asked = AskOrRefuse(options,
-                                  {.operation = LocalOperation::kDissolve,
-                                   .member = arguments.member,
-                                   .is_forced = arguments.yes},
-                                  kDoing);
+  const Asked asked = AskOrRefuse(
+      options, DissolveRequest{arguments.member, arguments.yes}, kDoing);
   if (!asked.reply.has_value()) return asked.exit_code;
   const Answer& answer = asked.reply->answer;
   if (arguments.yes && !AwaitDissolution(options, status.cluster,

@@ -99,12 +99,11 @@ std::string InWords(const std::string& key, const LockState& lock) {
 
 Asked Get(const ClientOptions& options, const std::string& key,
           GetOptions how) {
-  return AskOrRefuse(options,
-                     {.operation = LocalOperation::kGet,
-                      .lock = {.key = key},
-                      .with_events = how.with_events,
-                      .is_local = how.local},
-                     absl::StrCat("cannot read ", Escape(key)));
+  return AskOrRefuse(
+      options,
+      ClusterRequest{GetRequest{.key = key, .with_events = how.with_events},
+                     how.local},
+      absl::StrCat("cannot read ", Escape(key)));
 }
 
 Asked GetFrom(const Node& node, const ClientOptions& options,

@@ -83,19 +83,15 @@ void SayWhatReleasesIt(const ClientOptions& options,
 // Leaves the lock to the agent when this connection ends.
 Answer Keep(LocalClient& client, const LockArguments& arguments,
             const FencingToken& token, const WaitDeadline& deadline) {
-  const absl::StatusOr<LocalReply> reply =
-      client.Call({.operation = LocalOperation::kKeep,
-                   .lock = {.key = arguments.key},
-                   .token = token},
-                  deadline.left());
+  const absl::StatusOr<LocalReply> reply = client.Call(
+      GrantRequest{arguments.key, token, "", GrantRequest::Unbind()},
+      deadline.left());
   if (reply.ok()) return reply->answer;
   // The agent may have kept the lock, or keep it yet, and not give it back when
   // the connection ends. It finds the release behind that request.
-  const absl::StatusOr<LocalReply> released =
-      client.Call({.operation = LocalOperation::kRelease,
-                   .lock = {.key = arguments.key},
-                   .token = token},
-                  GiveBackTimeout());
+  const absl::StatusOr<LocalReply> released = client.Call(
+      GrantRequest{arguments.key, token, "", GrantRequest::Release()},
+      GiveBackTimeout());
   return {.outcome = Outcome::kUnavailable,
           .text = absl::StrCat(
               "the agent did not confirm the lock; ",
@@ -209,10 +205,9 @@ ExitCode Acquire(const ClientOptions& options, const LockArguments& arguments) {
       WriteDone(options, "locked", arguments, answer.token);
   if (!written.ok()) {
     // Waited for, so that the next who tries finds it free.
-    static_cast<void>(client->Call({.operation = LocalOperation::kRelease,
-                                    .lock = {.key = arguments.key},
-                                    .token = answer.token},
-                                   GiveBackTimeout()));
+    static_cast<void>(client->Call(
+        GrantRequest{arguments.key, answer.token, "", GrantRequest::Release()},
+        GiveBackTimeout()));
     Complain(absl::StrCat(doing, ": ", written.message(),
                           "; the lock was released"));
     return ExitCodeOf(written);
@@ -232,11 +227,8 @@ ExitCode Renew(const ClientOptions& options, const LockArguments& arguments) {
   if (!proof.ok()) return Fail(kProgram, proof.status());
   const Asked asked =
       ActOnLock(options,
-                {.operation = LocalOperation::kRenew,
-                 .lock = {.key = arguments.key,
-                          .ttl = arguments.ttl,
-                          .owner = proof->owner},
-                 .token = proof->token},
+                GrantRequest{arguments.key, proof->token, proof->owner,
+                             GrantRequest::Renew{{.ttl = arguments.ttl}}},
                 absl::StrCat("cannot renew ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   return Finish(
@@ -250,12 +242,9 @@ ExitCode Release(const ClientOptions& options, const LockArguments& arguments) {
   if (!absl::SimpleAtoi(Environment(kJobSecretVariable), &secret)) secret = 0;
   const Asked asked =
       ActOnLock(options,
-                {.operation = LocalOperation::kRelease,
-                 .lock = {.key = arguments.key, .owner = proof->owner},
-                 .token = proof->token,
-                 .member = arguments.heir,
-                 .secret = secret},
-                absl::StrCat("cannot release ", Escape(arguments.key)));
+                GrantRequest{arguments.key, proof->token, proof->owner,
+                             GrantRequest::Release{arguments.heir}},
+                absl::StrCat("cannot release ", Escape(arguments.key)), secret);
   if (!asked.reply.has_value()) return asked.exit_code;
   const FencingToken heirs = asked.reply->answer.token;
   if (!arguments.heir.empty() && heirs.IsNone()) {
@@ -274,11 +263,8 @@ ExitCode SetValue(const ClientOptions& options, const LockArguments& arguments,
   if (!proof.ok()) return Fail(kProgram, proof.status());
   const Asked asked = ActOnLock(
       options,
-      {.operation = LocalOperation::kSetValue,
-       .lock = {.key = arguments.key, .owner = proof->owner},
-       .token = proof->token,
-       .value = value,
-       .stays = stays},
+      GrantRequest{arguments.key, proof->token, proof->owner,
+                   GrantRequest::Write{value, stays}},
       absl::StrCat("cannot set the value of ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   return Finish(WriteDone(options, "set", arguments, FencingToken()));
@@ -288,10 +274,7 @@ ExitCode Verify(const ClientOptions& options, const LockArguments& arguments) {
   const absl::StatusOr<FencingToken> token = ParseToken(arguments.token);
   if (!token.ok()) return Fail(kProgram, token.status());
   const Asked asked =
-      AskOrRefuse(options,
-                  {.operation = LocalOperation::kVerify,
-                   .lock = {.key = arguments.key},
-                   .token = *token},
+      AskOrRefuse(options, VerifyToken{arguments.key, *token},
                   absl::StrCat("cannot verify ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   return Finish(WriteDone(options, "verified", arguments, *token));
@@ -299,16 +282,14 @@ ExitCode Verify(const ClientOptions& options, const LockArguments& arguments) {
 
 ExitCode Revoke(const ClientOptions& options,
                 const RevokeArguments& arguments) {
-  LocalRequest request = {.operation = LocalOperation::kRevoke,
-                          .lock = {.key = arguments.key},
-                          .reason = arguments.reason};
+  RevokeRequest request = {.key = arguments.key, .reason = arguments.reason};
   if (!arguments.token.empty()) {
     const absl::StatusOr<FencingToken> token = ParseToken(arguments.token);
     if (!token.ok()) return Fail(kProgram, token.status());
     request.token = *token;
   }
   const Asked asked =
-      AskOrRefuse(options, std::move(request),
+      AskOrRefuse(options, ClusterRequest{std::move(request)},
                   absl::StrCat("cannot revoke ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   const LockInfo holder = asked.reply->answer.holder.value_or(LockInfo());

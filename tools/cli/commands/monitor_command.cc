@@ -57,7 +57,7 @@ absl::StatusOr<Findings> AskAgent(const ClientOptions& options) {
       ConnectToAgent(options, deadline);
   if (!client.ok()) return client.status();
   absl::StatusOr<LocalReply> reply =
-      (*client)->Call({.operation = LocalOperation::kStatus}, deadline.left());
+      (*client)->Call(StatusRequest(), deadline.left());
   if (!reply.ok()) return reply.status();
   if (!reply->status.has_value()) {
     return absl::UnavailableError("the agent's answer is empty");

@@ -36,17 +36,17 @@ absl::StatusOr<LocalReply> RequireOk(absl::StatusOr<LocalReply> reply) {
 absl::StatusOr<std::vector<std::string>> ListStayingKeys(
     LocalClient& client, absl::Duration timeout) {
   std::vector<std::string> keys;
-  LocalRequest request = {.operation = LocalOperation::kListLocks};
+  ListLocksRequest request;
   while (true) {
     const absl::StatusOr<LocalReply> page =
-        RequireOk(client.Call(request, timeout));
+        RequireOk(client.Call(ClusterRequest{request}, timeout));
     if (!page.ok()) return page.status();
     for (const LockInfo& lock : page->answer.locks) {
       // A shared lock is listed once for each holder.
       if (lock.value_stays && lock.key != kRestoreKey &&
-          lock.key != request.list.after)
+          lock.key != request.after)
         keys.push_back(lock.key);
-      request.list.after = lock.key;
+      request.after = lock.key;
     }
     if (!page->answer.more) return keys;
   }
@@ -56,9 +56,8 @@ absl::StatusOr<std::vector<std::string>> ListStayingKeys(
 // be missing.
 absl::StatusOr<LogIndex> ReadLeaderPosition(LocalClient& client,
                                             absl::Duration timeout) {
-  const absl::StatusOr<LocalReply> reply = RequireOk(client.Call(
-      {.operation = LocalOperation::kWatch, .lock = {.key = kRestoreKey}},
-      timeout));
+  const absl::StatusOr<LocalReply> reply =
+      RequireOk(client.Call(WatchRequest{.key = kRestoreKey}, timeout));
   if (!reply.ok()) return reply.status();
   const uint64_t next = reply->answer.news.next.place.index.value();
   return LogIndex(next == 0 ? 0 : next - 1);
@@ -72,8 +71,7 @@ absl::StatusOr<KeptValues> ReadStayingValues(LocalClient& client,
   std::map<uint64_t, std::string> asked;
   for (auto next = keys->begin(); next != keys->end() || !asked.empty();) {
     for (; next != keys->end() && asked.size() < kValuesAtATime; ++next) {
-      asked[client.Send(
-          {.operation = LocalOperation::kGet, .lock = {.key = *next}})] = *next;
+      asked[client.Send(ClusterRequest{GetRequest{.key = *next}})] = *next;
     }
     if (absl::Status sent = client.Flush(options.timeout); !sent.ok())
       return sent;
@@ -93,11 +91,9 @@ absl::StatusOr<Backup> Download(LocalClient& client,
                                 const AgentStatus& agent, bool with_values) {
   std::string file;
   for (bool more = true; more && file.size() <= kBackupBytesMax;) {
-    const absl::StatusOr<LocalReply> part =
-        RequireOk(client.Call({.operation = LocalOperation::kBackup,
-                               .skip = static_cast<uint32_t>(file.size()),
-                               .is_local = with_values},
-                              options.timeout));
+    const absl::StatusOr<LocalReply> part = RequireOk(client.Call(
+        BackupRequest{static_cast<uint32_t>(file.size()), with_values},
+        options.timeout));
     if (!part.ok()) return part.status();
     if (!part->answer.text.empty()) {
       Complain(absl::StrCat(
@@ -117,16 +113,15 @@ absl::StatusOr<Backup> Download(LocalClient& client,
 // lock is released when the connection ends.
 absl::StatusOr<Backup> AskOldAgent(LocalClient& client,
                                    const ClientOptions& options) {
-  const absl::StatusOr<LocalReply> grant =
-      RequireOk(client.Call({.operation = LocalOperation::kAcquire,
-                             .lock = {.key = "cachalot snapshot",
-                                      .ttl = absl::Seconds(1),
-                                      .demand = {.mode = LockMode::kShared}},
-                             .release_on_disconnect = true},
-                            options.timeout));
+  const absl::StatusOr<LocalReply> grant = RequireOk(
+      client.Call(AcquireLock{{.key = "cachalot snapshot",
+                               .ttl = absl::Seconds(1),
+                               .demand = {.mode = LockMode::kShared}},
+                              {.binding = GrantTerms::Binding::kConnection}},
+                  options.timeout));
   if (!grant.ok()) return grant.status();
-  const absl::StatusOr<LocalReply> reply = RequireOk(
-      client.Call({.operation = LocalOperation::kStatus}, options.timeout));
+  const absl::StatusOr<LocalReply> reply =
+      RequireOk(client.Call(StatusRequest(), options.timeout));
   if (!reply.ok()) return reply.status();
   const AgentStatus agent = reply->status.value_or(AgentStatus());
   return Backup{.memory = {.cluster = agent.cluster,

@@ -158,8 +158,8 @@ ExitCode SaveSnapshot(const ClientOptions& options,
     if (!backup.ok()) return Fail(kProgram, AboutFile(backup.status()));
     return WriteSnapshot(arguments, arguments.cluster, {*backup});
   }
-  const Asked status = AskOrRefuse(
-      options, {.operation = LocalOperation::kStatus}, "cannot get the status");
+  const Asked status =
+      AskOrRefuse(options, StatusRequest(), "cannot get the status");
   if (!status.reply.has_value()) return status.exit_code;
   const AgentStatus agent = status.reply->status.value_or(AgentStatus());
   const absl::StatusOr<TakenBackup> backup =

@@ -19,23 +19,22 @@ Answer WriteHold(const ClientOptions& options, bool is_held) {
   const auto client =
       ConnectToAgent(options, WaitDeadline::After(options.timeout));
   if (!client.ok()) return NoAnswer(client.status());
-  const auto call = [&](LocalRequest request) {
-    request.lock.key = kUpgradeHoldKey;
+  const auto call = [&](RequestBody request) {
     const absl::StatusOr<LocalReply> reply =
         (*client)->Call(std::move(request), options.timeout);
     return reply.ok() ? reply->answer : NoAnswer(reply.status());
   };
   Answer grant =
-      call({.operation = LocalOperation::kAcquire,
-            .lock = {.ttl = absl::Seconds(10), .wait = options.timeout / 2},
-            .release_on_disconnect = true});
+      call(AcquireLock{{.key = kUpgradeHoldKey,
+                        .ttl = absl::Seconds(10),
+                        .wait = options.timeout / 2},
+                       {.binding = GrantTerms::Binding::kConnection}});
   if (grant.outcome != Outcome::kOk) return grant;
-  Answer written = call({.operation = LocalOperation::kSetValue,
-                         .token = grant.token,
-                         .value = is_held ? "held" : "",
-                         .stays = true});
+  Answer written = call(
+      GrantRequest{kUpgradeHoldKey, grant.token, "",
+                   GrantRequest::Write{is_held ? "held" : "", /*stays=*/true}});
   // If this fails, the lock ends with the connection.
-  call({.operation = LocalOperation::kRelease, .token = grant.token});
+  call(GrantRequest{kUpgradeHoldKey, grant.token, "", GrantRequest::Release()});
   return written;
 }
 
@@ -47,8 +46,7 @@ ExitCode ReportUpgradeStep(const ClientOptions& options, bool is_done,
 }
 
 bool IsUpgradeFinal(const ClientOptions& options) {
-  const auto reply =
-      AskQuietly(options, {.operation = LocalOperation::kStatus});
+  const auto reply = AskQuietly(options, StatusRequest());
   return reply.has_value() &&
          reply->status.value_or(AgentStatus()).upgrade.state ==
              UpgradeStatus::State::kFinal;
@@ -90,8 +88,8 @@ ExitCode FinalizeUpgrade(const ClientOptions& options,
                      "\nNothing has been changed. If no member will be rolled "
                      "back, run: cachalot upgrade finalize --yes"));
   }
-  const Asked asked = AskOrRefuse(
-      options, {.operation = LocalOperation::kFinalizeUpgrade}, kDoing);
+  const Asked asked =
+      AskOrRefuse(options, ClusterRequest{FinalizeUpgradeRequest()}, kDoing);
   if (!asked.reply.has_value()) return asked.exit_code;
   const Answer resumed = WriteHold(options, /*is_held=*/false);
   if (resumed.outcome != Outcome::kOk) {
@@ -110,8 +108,8 @@ ExitCode ManageUpgrade(const ClientOptions& options,
                        const AdminArguments& arguments) {
   if (arguments.what == "hold" || arguments.what == "resume")
     return HoldUpgrade(options, arguments.what == "hold");
-  const Asked asked = AskOrRefuse(
-      options, {.operation = LocalOperation::kStatus}, "cannot get the status");
+  const Asked asked =
+      AskOrRefuse(options, StatusRequest(), "cannot get the status");
   if (!asked.reply.has_value()) return asked.exit_code;
   const AgentStatus status = asked.reply->status.value_or(AgentStatus());
   if (arguments.what == "finalize")

@@ -20,10 +20,8 @@ namespace {
 ExitCode Write(const ClientOptions& options, const std::string& key,
                FencingToken token, std::string value) {
   return ActOnLock(options,
-                   {.operation = LocalOperation::kSetValue,
-                    .lock = {.key = key},
-                    .token = token,
-                    .value = std::move(value)},
+                   GrantRequest{key, token, "",
+                                GrantRequest::Write{std::move(value)}},
                    absl::StrCat("cannot set the value of ", Escape(key)))
       .exit_code;
 }
@@ -66,9 +64,9 @@ ExitCode ObserveElection(const ClientOptions& options,
   const std::string key = absl::StrCat("election/", name);
   std::optional<Leadership> told;
   const auto look = [&](const LockEvents&) -> std::optional<ExitCode> {
-    const Asked asked = AskOrRefuse(
-        options, {.operation = LocalOperation::kGet, .lock = {.key = key}},
-        "cannot read the leader");
+    const Asked asked =
+        AskOrRefuse(options, ClusterRequest{GetRequest{.key = key}},
+                    "cannot read the leader");
     if (!asked.reply.has_value()) return std::nullopt;  // in the next round
     const Leadership now = Leadership::Of(LockState::From(asked.reply->answer));
     if (std::exchange(told, now) == now) return std::nullopt;

@@ -166,7 +166,7 @@ void Watchdog::Reap() {
 void Watchdog::Guard() {
   const std::optional<LockEnd>& loss = lock_->loss();
   if (loss.has_value() && loss->reason == LossReason::kReleased) {
-    // The agent accepts a release only from the job: LocalRequest::secret.
+    // The agent accepts a release only from the job: ClientRequest::secret.
     state_->is_disarmed = true;
     return;
   }

@@ -181,7 +181,8 @@ class CoreAdapter {
       lock->second.valid_until = notice.change.lease_end;
       lock->second.must_stop |= notice.change.reason != LossReason::kNone;
     }
-    for (const auto& [link, request] : output.sends) {
+    for (const auto& [link, typed] : output.sends) {
+      const LocalRequest request = ToLocalRequest(ClientRequest(typed));
       if (request.operation == LocalOperation::kGet) reads_.insert(request.id);
       output_["sends"].emplace_back(ToStreamRequest(request))["link"] =
           link.value();
