@@ -163,7 +163,8 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   if (client == nullptr || !client->is_open)
     return;  // this agent has closed it
   if (std::holds_alternative<Closed>(incoming.what)) return Close(now, id);
-  auto& request = std::get<LocalRequest>(incoming.what);
+  ClientRequest request =
+      ToClientRequest(std::get<LocalRequest>(std::move(incoming.what)));
   if (request.is_greeting) {
     custodian_.OnHeard(now, id, /*greets=*/true);
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
@@ -187,10 +188,10 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   const uint64_t name = request.first_caller.empty()
                             ? ~uint64_t{0}
                             : Checksum(request.first_caller);
-  const uint64_t holder = IsPortable(request) ? name ^ request.secret : 0;
-  const uint64_t new_holder = name ^ request.new_secret;
-  custodian_.OnRequest(now, id,
-                       ToClientRequest(std::move(request), holder, new_holder));
+  if (request.is_portable) request.holder = name ^ request.secret;
+  if (auto* const pass = request.as<PassLock>())
+    pass->terms.holder = name ^ pass->terms.secret;
+  custodian_.OnRequest(now, id, std::move(request));
 }
 
 void Agent::Accept(const Now& now, const Incoming& incoming) {

@@ -184,7 +184,8 @@ void ClientWorld::RunApplication(const World& world, ApplicationId id,
   for (auto& [link, request] : std::exchange(out.sends, {})) {
     const auto open = process.links.find(link);
     if (open == process.links.end()) continue;
-    Send(world, open->second.first, Side::kAgent, std::move(request));
+    Send(world, open->second.first, Side::kAgent,
+         ToLocalRequest(std::move(request)));
   }
   for (const LinkId link : std::exchange(out.closes, {})) {
     const auto open = process.links.extract(link);
