@@ -7,12 +7,12 @@ room(
         "//engine/base",
         "//engine/holder",
         "//engine/legacy",
-        "//engine/locks",
         "//engine/node",
         "//engine/types",
         "//sim/checkers",
         "//sim/clients",
         "//sim/judge",
         "//sim/world",
+        "//sim/world:describe",
     ],
 )

@@ -9,7 +9,6 @@ room(
         "//engine/types",
         "//sim/checkers",
         "//sim/judge",
-        "//sim/model",
         "//sim/world",
         "//sim/world:describe",
         "@nlohmann_json//:json",

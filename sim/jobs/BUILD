@@ -7,7 +7,7 @@ room(
         "//engine/types",
         "//sim/agents",
         "//sim/checkers",
-        "//sim/judge",
         "//sim/world",
+        "//sim/world:describe",
     ],
 )

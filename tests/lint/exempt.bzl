@@ -408,7 +408,7 @@ EXEMPT = {
     "sim/judge/grant_order.h": "sim/checkers/grant_order.h",
     "sim/judge/judge.cc": "",
     "sim/judge/judge.h": "",
-    "sim/judge/judge_log.cc": "",
+    "sim/judge/judge_log.cc": "sim/judge/log_judge.cc",
     "sim/judge/kicked.cc": "sim/checkers/kicked.cc",
     "sim/judge/kicked.h": "sim/checkers/kicked.h",
     "sim/judge/lock_model.cc": "sim/model/lock_model.cc",

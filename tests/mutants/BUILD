@@ -800,7 +800,7 @@ mutants(
             ],
         },
         "//tests/sim/judge:judge_test": {
-            "//sim/judge:judge.cc": ["judge_drops_what_checkers_say"],
+            "//sim/judge:caller_judge.cc": ["judge_drops_what_checkers_say"],
         },
         "//tests/sim/judge:majority_reports_test": {
             "//sim/checkers:majority_reports.cc": ["judge_lets_survivors_be_silent"],
