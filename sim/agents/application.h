@@ -15,7 +15,7 @@
 #include "engine/legacy/old_agent_adapter.h"
 #include "sim/agents/connections.h"
 #include "sim/checkers/true_answers.h"
-#include "sim/clients/workload.h"
+#include "sim/clients/lock_workload.h"
 #include "sim/judge/judge.h"
 #include "sim/world/clock.h"
 #include "sim/world/world.h"
@@ -50,7 +50,7 @@ class Application {
   struct Witnesses {
     Judge* judge = nullptr;
     TrueAnswers* answers = nullptr;
-    Workload* workload = nullptr;  // null: no history is kept
+    LockWorkload* workload = nullptr;  // null: no history is kept
   };
 
   struct Held {

@@ -19,7 +19,7 @@ constexpr int kConnectionsPerAgentMax = 3;  // rule 5 of the contract
 
 ClientWorld::ClientWorld(const ClientWorldOptions& options,
                          ChoiceSource* choices, Judge* judge,
-                         Workload* workload)
+                         LockWorkload* workload)
     : options_(options),
       judge_(judge),
       workload_(workload),
@@ -167,7 +167,7 @@ void ClientWorld::Inflict(const World& world, ApplicationId id, Mishap mishap) {
   }
 }
 
-void ClientWorld::Heal() {
+void ClientWorld::Stop(World& /*world*/) {
   options_.has_embedders = false;
   for (auto& [host, agent] : agents_) {
     if (auto& embedder = agent.embedder()) embedder->Stop();

@@ -15,6 +15,7 @@
 #include "sim/agents/mishap.h"
 #include "sim/agents/request_uses.h"
 #include "sim/checkers/true_answers.h"
+#include "sim/clients/workload.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
@@ -28,14 +29,14 @@ struct ClientWorldOptions {
 
 // What lies outside the nodes: an agent in each process since 0.10.0,
 // applications, and the connections between them.
-class ClientWorld : public Watcher {
+class ClientWorld : public Workload {
  public:
   // Decides on each message. A mishap of a process is its own to carry out.
   using Misfortune = std::function<Mishap(const Connections::Ends&)>;
 
   // The pointers outlive this object. `workload` may be null.
   ClientWorld(const ClientWorldOptions& options, ChoiceSource* choices,
-              Judge* judge, Workload* workload);
+              Judge* judge, LockWorkload* workload);
   ~ClientWorld() override;
 
   void Started(const World& world, HostId host) override;
@@ -50,8 +51,8 @@ class ClientWorld : public Watcher {
   // An agent would wait before it leaves, if only for a dead application.
   bool HasPromises(const World& world) const;
 
-  RealInstant NextDue() const;
-  void RunNext(World& world);
+  RealInstant NextDue() const override;
+  void RunNext(World& world) override;
 
   // Requests of the program that embeds the member at `host`. Their ids differ
   // from the world's.
@@ -86,9 +87,9 @@ class ClientWorld : public Watcher {
   }
 
   // No more mishaps or long delays, and the embedders finish.
-  void Heal();
+  void Stop(World& world) override;
   // At the end of a run: completes the history.
-  void Finish(const World& world);
+  void Finish(const World& world) override;
 
   // What applications have left open, or left held against their will. For
   // people; empty if there is nothing.
@@ -109,7 +110,7 @@ class ClientWorld : public Watcher {
 
   ClientWorldOptions options_;
   Judge* judge_;
-  Workload* workload_;
+  LockWorkload* workload_;
   TrueAnswers answers_;
   ChoiceSource* choices_;
   Chance chance_;

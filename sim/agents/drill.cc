@@ -11,6 +11,8 @@ constexpr absl::Duration kDrillTtl = absl::Seconds(4);
 constexpr absl::Duration kDrillPatience = absl::Seconds(2);
 constexpr int kGreedyLocks = 40;
 
+Simulation::Bound Within(absl::Duration time) { return {time, time / 50}; }
+
 }  // namespace
 
 Complaint Drill::Run(absl::Duration hop) {
@@ -25,7 +27,7 @@ Complaint Drill::Run(absl::Duration hop) {
     for (const ApplicationId id : launched_) {
       if (clients_.Find(id) != nullptr) At(id).Quit(world_);
     }
-    wait_(absl::Milliseconds(200));
+    simulation_.Wait(absl::Milliseconds(200));
   }
   return complaint;
 }
@@ -34,19 +36,14 @@ ApplicationId Drill::Launch(const ApplicationOptions& options) {
   return launched_.emplace_back(clients_.Launch(options));
 }
 
-bool Drill::Await(absl::Duration time, absl::FunctionRef<bool()> is_done) {
-  constexpr int kLooks = 50;
-  for (int i = 0; i < kLooks && !is_done(); ++i) wait_(time / kLooks);
-  return is_done();
-}
-
 void Drill::Flood() {
   const ApplicationId greedy = Launch({.agents = {hosts_.front()}});
   for (int i = 0; i < kGreedyLocks; ++i) {
     At(greedy).Acquire(world_,
                        {.key = absl::StrCat("greedy-", i), .ttl = kDrillTtl});
   }
-  Await(kDrillPatience, [&] { return !At(greedy).is_acquiring(); });
+  simulation_.WaitUntil(Within(kDrillPatience),
+                        [&] { return !At(greedy).is_acquiring(); });
 }
 
 Complaint Drill::Hold(Ending ending) {
@@ -63,7 +60,8 @@ Complaint Drill::Hold(Ending ending) {
   holder.Acquire(world_, {.key = kDrillKey,
                           .ttl = ending == Ending::kRevocation ? absl::Hours(1)
                                                                : kDrillTtl});
-  Await(kDrillPatience, [&] { return !holder.is_acquiring(); });
+  simulation_.WaitUntil(Within(kDrillPatience),
+                        [&] { return !holder.is_acquiring(); });
   if (holder.held().empty()) {
     return Say("a quiet client gets no lock beside a greedy one: ",
                holder.last_refusal().outcome, ", ", holder.last_refusal().text);
@@ -73,7 +71,7 @@ Complaint Drill::Hold(Ending ending) {
   const Mishap mishap = chance_.Pick(
       std::vector{kBreak, kAgentSeesClose, kClientSeesClose, kSilence});
   clients_.Inflict(world_, holder_, mishap);
-  wait_(kDrillTtl + absl::Seconds(1));
+  simulation_.Wait(kDrillTtl + absl::Seconds(1));
   if (holder.losses() == 0) return std::nullopt;
   return Say("a holder that can reach its agents loses its lock after a ",
              MishapName(mishap));
@@ -84,7 +82,7 @@ Complaint Drill::Queue() {
     *waiter = Launch({.agents = hosts_});
     At(*waiter).Acquire(
         world_, {.key = kDrillKey, .ttl = kDrillTtl, .wait = absl::Hours(1)});
-    wait_(absl::Milliseconds(300));
+    simulation_.Wait(absl::Milliseconds(300));
     if (!At(*waiter).is_acquiring()) {
       return Say("a quiet client cannot wait beside a greedy one: ",
                  At(*waiter).last_refusal().text);
@@ -94,7 +92,7 @@ Complaint Drill::Queue() {
   clients_.Inflict(
       world_, first_,
       chance_.Pick(std::vector{kBreak, kClientSeesClose, kSilence}));
-  wait_(absl::Seconds(3));
+  simulation_.Wait(absl::Seconds(3));
   return std::nullopt;
 }
 
@@ -112,15 +110,15 @@ Complaint Drill::PassOn(Ending ending, absl::Duration hop) {
     cause = "death";
   } else {
     At(second_).Revoke(world_, kDrillKey);
-    wait_(absl::Milliseconds(200));
+    simulation_.Wait(absl::Milliseconds(200));
     if (!holder.is_stopping()) return "a holder is not told of a revocation";
     // It neither releases the lock nor lets its holder do so.
     holder.Pause(world_.now() + limits::ValidityMax() + kDrillPatience);
     time = limits::ValidityMax() + kDrillPatience;
     cause = "revocation";
   }
-  const bool has_ended = Await(time, [&] {
-    const LockTable& table = judge_.table(grant.cluster);
+  const bool has_ended = simulation_.WaitUntil(Within(time), [&] {
+    const LockTable& table = simulation_.judge().table(grant.cluster);
     return table.Get({kDrillKey, grant.token}, table.time()).locks.empty();
   });
   if (ending == Ending::kRevocation) clients_.Kill(world_, holder_);
@@ -128,8 +126,9 @@ Complaint Drill::PassOn(Ending ending, absl::Duration hop) {
     return Say("a lock is not free ", absl::FormatDuration(time),
                " after its holder's ", cause);
   }
-  Await(absl::Seconds(1),
-        [&] { return At(first_).grants() + At(second_).grants() > 0; });
+  simulation_.WaitUntil(Within(absl::Seconds(1)), [&] {
+    return At(first_).grants() + At(second_).grants() > 0;
+  });
   if (At(second_).grants() > 0)
     return "a waiter that reconnects loses its place";
   if (At(first_).grants() == 0) return "a waiter does not get a free lock";

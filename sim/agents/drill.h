@@ -1,14 +1,13 @@
 #ifndef SIM_AGENTS_DRILL_H_
 #define SIM_AGENTS_DRILL_H_
 
-#include <functional>
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "sim/agents/client_world.h"
 #include "sim/checkers/complaint.h"
+#include "sim/clients/simulation.h"
 #include "sim/world/chance.h"
 
 namespace cachalot::sim {
@@ -19,16 +18,14 @@ namespace cachalot::sim {
 // dies or ignores a revocation, and that waiter gets the lock in time.
 class Drill {
  public:
-  // `wait` runs the world for a while. `hosts` have agents with all features.
-  Drill(const World* world, const Judge* judge, ClientWorld* clients,
-        std::vector<HostId> hosts, Chance chance,
-        std::function<void(absl::Duration)> wait)
-      : world_(*world),
-        judge_(*judge),
+  // The pointers outlive this object. `hosts` have agents with all features.
+  Drill(Simulation* simulation, ClientWorld* clients, std::vector<HostId> hosts,
+        Chance chance)
+      : simulation_(*simulation),
+        world_(simulation->world()),
         clients_(*clients),
         hosts_(std::move(hosts)),
-        chance_(chance),
-        wait_(std::move(wait)) {}
+        chance_(chance) {}
 
   // `hop`: how long one step between two nodes may take beyond the usual.
   Complaint Run(absl::Duration hop);
@@ -38,18 +35,16 @@ class Drill {
 
   ApplicationId Launch(const ApplicationOptions& options);
   Application& At(ApplicationId id) { return *clients_.Find(id); }
-  bool Await(absl::Duration time, absl::FunctionRef<bool()> is_done);
   void Flood();
   Complaint Hold(Ending ending);
   Complaint Queue();
   Complaint PassOn(Ending ending, absl::Duration hop);
 
+  Simulation& simulation_;
   const World& world_;
-  const Judge& judge_;
   ClientWorld& clients_;
   std::vector<HostId> hosts_;
   Chance chance_;
-  std::function<void(absl::Duration)> wait_;
   std::vector<ApplicationId> launched_;
   ApplicationId holder_;
   ApplicationId first_;  // in the queue

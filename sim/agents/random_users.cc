@@ -25,7 +25,7 @@ const Application::Held& PickHeld(const Application& application,
 
 RandomUsers::RandomUsers(const UserOptions& options, ChoiceSource* choices,
                          const World* world, Judge* judge, ClientWorld* clients,
-                         const Workload* workload)
+                         const LockWorkload* workload)
     : options_(options),
       clients_(clients),
       workload_(workload),
@@ -49,7 +49,7 @@ RandomUsers::RandomUsers(const UserOptions& options, ChoiceSource* choices,
   });
 }
 
-void RandomUsers::RunNext(const World& world) {
+void RandomUsers::RunNext(World& world) {
   const size_t number = turns_.TakeNext();
   if (number >= users_.size()) {
     ProtocolUser& user = protocol_users_[number - users_.size()];

@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "sim/agents/client_world.h"
 #include "sim/agents/protocol_user.h"
+#include "sim/clients/lock_workload.h"
 #include "sim/clients/workload.h"
 #include "sim/world/agenda.h"
 #include "sim/world/chance.h"
@@ -33,17 +34,17 @@ struct UserOptions {
 
 // Uses the applications of a ClientWorld at random. They contend for the keys
 // of the workload and for keys of their own.
-class RandomUsers {
+class RandomUsers : public Workload {
  public:
   // The pointers outlive this object.
   RandomUsers(const UserOptions& options, ChoiceSource* choices,
               const World* world, Judge* judge, ClientWorld* clients,
-              const Workload* workload);
+              const LockWorkload* workload);
 
-  RealInstant NextDue() const { return turns_.NextDue(); }
-  void RunNext(const World& world);
+  RealInstant NextDue() const override { return turns_.NextDue(); }
+  void RunNext(World& world) override;
   // From now on they release their locks and acquire none.
-  void Stop() { is_stopped_ = true; }
+  void Stop(World& /*world*/) override { is_stopped_ = true; }
   // After Stop(): whether each ProtocolUser has had all its answers.
   bool has_answers() const { return finished_ == protocol_users_.size(); }
 
@@ -61,7 +62,7 @@ class RandomUsers {
 
   UserOptions options_;
   ClientWorld* clients_;
-  const Workload* workload_;
+  const LockWorkload* workload_;
   Chance mishaps_;
   bool is_stopped_ = false;
   uint64_t last_key_ = 0;

@@ -11,6 +11,7 @@ room(
         "//engine/wire",
         "//sim/agents",
         "//sim/checkers",
+        "//sim/clients",
         "//sim/judge",
         "//sim/world",
         "//sim/world:describe",

@@ -130,21 +130,20 @@ ClientWorldOptions MakeCalmAgents(CalmWorld world) {
   return options;
 }
 
-void RunCalmTrial(CalmWorld world, Stage& stage) {
+void CalmTrial::Start(Simulation& /*simulation*/) {
   uint64_t processes = 0;
-  for (const Episode& episode : DrawEpisodes(world, stage.chance())) {
-    if (stage.has_failed()) return;
-    stage.BeginEpisode(episode.name);
-    episode.run(stage);
-    stage.EndEpisode();
-    if (processes != stage.judge().counters().processes)
-      AwaitSettledVotes(stage);
-    processes = stage.judge().counters().processes;
-    stage.AwaitNone("every view is true", absl::Seconds(2), FindFalseView);
-    stage.AwaitNone("nothing is left", absl::Milliseconds(250), FindResidue);
-    for (const HostId host : stage.ListHosts()) {
-      stage.DemandCount("grants left at an agent",
-                        stage.clients().custodian(host).grant_count(), 0, 0);
+  for (const Episode& episode : DrawEpisodes(subject_, chance())) {
+    if (has_failed()) return;
+    BeginEpisode(episode.name);
+    episode.run(*this);
+    EndEpisode();
+    if (processes != judge().counters().processes) AwaitSettledVotes(*this);
+    processes = judge().counters().processes;
+    AwaitNone("every view is true", absl::Seconds(2), FindFalseView);
+    AwaitNone("nothing is left", absl::Milliseconds(250), FindResidue);
+    for (const HostId host : ListHosts()) {
+      DemandCount("grants left at an agent",
+                  clients().custodian(host).grant_count(), 0, 0);
     }
   }
 }

@@ -6,6 +6,7 @@
 
 #include "sim/agents/client_world.h"
 #include "sim/calm/stage.h"
+#include "sim/clients/simulation.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
 
@@ -29,8 +30,20 @@ CalmWorld DrawCalmWorld(Chance& chance);
 std::vector<HostOptions> DrawCalmHosts(CalmWorld world, Chance& chance);
 ClientWorldOptions MakeCalmAgents(CalmWorld world);
 
-// Plays each episode of that world once, in random order.
-void RunCalmTrial(CalmWorld world, Stage& stage);
+// Plays each episode of one world once, in random order.
+class CalmTrial : public Stage {
+ public:
+  // The pointers outlive this object.
+  CalmTrial(CalmWorld subject, ChoiceSource* choices, Simulation* simulation,
+            ClientWorld* clients)
+      : Stage(*simulation, *clients, Chance(choices, "calm")),
+        subject_(subject) {}
+
+  void Start(Simulation& simulation) override;
+
+ private:
+  CalmWorld subject_;
+};
 
 }  // namespace cachalot::sim
 

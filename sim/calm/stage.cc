@@ -11,14 +11,13 @@
 
 namespace cachalot::sim {
 
-Stage::Stage(World& world, Judge& judge, ClientWorld& clients, Chance chance,
-             std::function<void(absl::Duration)> wait)
-    : world_(world),
-      judge_(judge),
+Stage::Stage(Simulation& simulation, ClientWorld& clients, Chance chance)
+    : simulation_(simulation),
+      world_(simulation.world()),
+      judge_(simulation.judge()),
       clients_(clients),
-      chance_(chance),
-      wait_(std::move(wait)) {
-  clients.set_embedded_listener([this](const Notice& notice) { Hear(notice); });
+      chance_(chance) {
+  clients.set_embedded_listener([this](const Notice& notice) { Note(notice); });
 }
 
 Stage::~Stage() = default;
@@ -43,7 +42,7 @@ std::vector<HostId> Stage::ListFollowers() {
   return hosts;
 }
 
-void Stage::Hear(const Notice& notice, ApplicationId application) {
+void Stage::Note(const Notice& notice, ApplicationId application) {
   if (const auto* answer = std::get_if<AnswerRequest>(&notice.what))
     answers_[{application, answer->request}] = answer->answer;
   if (const auto* change = std::get_if<NotifyHolder>(&notice.what))
@@ -59,6 +58,7 @@ void Stage::Stepped(const World& world, HostId host, const Event&,
 void Stage::BeginEpisode(absl::string_view name) {
   episode_ = absl::StrCat(name, " ", ++episodes_);
   world_.NoteIntervention("episode: " + episode_);
+  simulation_.set_subject(absl::StrCat("calm episode \"", episode_, "\""));
   reports_.clear();
 }
 
@@ -87,7 +87,7 @@ Caller Stage::AddClient(HolderRole role) {
 Caller Stage::AddClient(const ApplicationOptions& options) {
   const ApplicationId id = clients_.Launch(options);
   clients_.Find(id)->set_listener(
-      [this, id](const Notice& notice) { Hear(notice, id); });
+      [this, id](const Notice& notice) { Note(notice, id); });
   applications_.push_back(id);
   return {options.agents.front(), id};
 }
@@ -176,35 +176,16 @@ void Stage::DemandCount(absl::string_view what, uint64_t count, uint64_t min,
          Say("there are ", min, " to ", max, " ", what, ", and not ", count));
 }
 
-bool Stage::Demand(bool is_true, absl::string_view claim) {
-  if (!is_true && !has_failed())
-    judge_.Complain(
-        world_, HostId(1),
-        absl::StrCat("calm episode \"", episode_, "\" expects that ", claim));
-  return !has_failed();
-}
-
 bool Stage::Await(absl::string_view claim, absl::Duration within,
                   absl::FunctionRef<bool()> is_true) {
-  const RealInstant deadline = world_.now() + within;
-  while (!has_failed() && !is_true()) {
-    if (world_.now() >= deadline)
-      return Demand(false, Say(claim, " within ", within));
-    Wait(std::min(within / 20, kPrompt));
-  }
-  return !has_failed();
+  return simulation_.Await(claim, {within, std::min(within / 20, kPrompt)},
+                           is_true);
 }
 
 void Stage::AwaitNone(absl::string_view claim, absl::Duration within,
                       absl::FunctionRef<std::string(const World&)> find) {
-  const RealInstant deadline = world_.now() + within;
-  while (!has_failed()) {
-    const std::string found = find(world_);
-    if (found.empty()) return;
-    Demand(world_.now() < deadline,
-           Say(claim, " within ", within, ": ", found));
-    Wait(within / 50);
-  }
+  simulation_.AwaitNone(claim, {within, within / 50},
+                        [&] { return find(world_); });
 }
 
 void Stage::DemandText(const Answer& answer, absl::string_view part) {

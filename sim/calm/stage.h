@@ -2,7 +2,6 @@
 #define SIM_CALM_STAGE_H_
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -15,6 +14,8 @@
 #include "engine/types/request.h"
 #include "sim/agents/client_world.h"
 #include "sim/calm/repetitions.h"
+#include "sim/clients/simulation.h"
+#include "sim/clients/workload.h"
 #include "sim/judge/judge.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
@@ -31,7 +32,7 @@ struct Caller {
 
 // Runs the episodes of a calm world as sequential code. After the first
 // violation it does nothing, and returns empty answers.
-class Stage : public Watcher {
+class Stage : public Workload {
  public:
   // The time that a result may take. Every retry comes later, so none can make
   // up for a message that was not sent.
@@ -42,9 +43,8 @@ class Stage : public Watcher {
     RequestId request;
   };
 
-  // The references outlive this object. `wait` runs the world.
-  Stage(World& world, Judge& judge, ClientWorld& clients, Chance chance,
-        std::function<void(absl::Duration)> wait);
+  // The references outlive this object.
+  Stage(Simulation& simulation, ClientWorld& clients, Chance chance);
   ~Stage() override;
 
   World& world() { return world_; }
@@ -52,14 +52,14 @@ class Stage : public Watcher {
   ClientWorld& clients() { return clients_; }
   Chance& chance() { return chance_; }
   bool Toss() { return chance_.Happens(Rate::Percent(50)); }
-  bool has_failed() const { return !judge_.violations().empty(); }
+  bool has_failed() const { return simulation_.has_failed(); }
   // The machines that run, in random order.
   std::vector<HostId> ListHosts();
 
   // The same without the leader.
   std::vector<HostId> ListFollowers();
 
-  void Hear(const Notice& notice, ApplicationId application = ApplicationId());
+  void Hear(World& /*world*/, const Notice& notice) override { Note(notice); }
   void Observed(const World&, HostId host,
                 const Observation& observation) override;
   void Stepped(const World& world, HostId host, const Event&,
@@ -119,9 +119,11 @@ class Stage : public Watcher {
   void AwaitWaiters(const std::string& key, size_t count,
                     absl::Duration within = kPrompt);
 
-  void Wait(absl::Duration time) { wait_(time); }
+  void Wait(absl::Duration time) { simulation_.Wait(time); }
   // `claim` says what must be true. Both return whether the run goes on.
-  bool Demand(bool is_true, absl::string_view claim);
+  bool Demand(bool is_true, absl::string_view claim) {
+    return simulation_.Demand(is_true, claim);
+  }
   bool Await(absl::string_view claim, absl::Duration within,
              absl::FunctionRef<bool()> is_true);
 
@@ -138,11 +140,13 @@ class Stage : public Watcher {
     return {call.caller.application, call.request};
   }
 
+  void Note(const Notice& notice, ApplicationId application = ApplicationId());
+
+  Simulation& simulation_;
   World& world_;
   Judge& judge_;
   ClientWorld& clients_;
   Chance chance_;
-  std::function<void(absl::Duration)> wait_;
   std::string episode_;
   uint64_t episodes_ = 0;
   std::vector<ApplicationId> applications_;

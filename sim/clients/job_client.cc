@@ -18,7 +18,8 @@ std::string ItemValue(uint64_t item) {
 
 }  // namespace
 
-void JobClient::Begin(World& world) {
+void JobClient::Tick(World& world) {
+  if (!is_active_) return;
   chance_.BeginItem();
   const HostId host(1 + chance_.Below(world.host_count()));
   if (world.node(host) == nullptr || !world.node(host)->client().has_session())

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sim/clients/embedded_cron.h"
+#include "sim/clients/workload.h"
 #include "sim/judge/judge.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
@@ -17,19 +18,22 @@ namespace cachalot::sim {
 // A client whose state must outlive its cluster: it runs an EmbeddedCron,
 // and adds and finishes the items of a queue. It judges that a successor has
 // the queue as the recovered or backed-up member had it.
-class JobClient : public Watcher {
+class JobClient : public Workload {
  public:
   // By number: whether the item is in the queue.
   using Items = std::map<uint64_t, bool>;
 
-  // The arguments outlive this object.
-  JobClient(ChoiceSource* choices, Judge* judge)
-      : chance_(choices, "jobs"), judge_(*judge), cron_(judge) {}
+  // The arguments outlive this object. It writes nothing unless `is_active`.
+  JobClient(ChoiceSource* choices, Judge* judge, bool is_active)
+      : is_active_(is_active),
+        chance_(choices, "jobs"),
+        judge_(*judge),
+        cron_(judge) {}
 
   // Begins the next write. One that is under way is abandoned.
-  void Begin(World& world);
-  void Hear(World& world, const Notice& notice);
-  void Stop(World& world) { cron_.Stop(world); }
+  void Tick(World& world) override;
+  void Hear(World& world, const Notice& notice) override;
+  void Stop(World& world) override { cron_.Stop(world); }
 
   // The acknowledged writes that are in the log of `node`.
   Items FindKnownItems(const Node& node) const;
@@ -70,6 +74,7 @@ class JobClient : public Watcher {
 
   void NoteWritten(const World& world, HostId host);
 
+  bool is_active_;
   Chance chance_;
   Judge& judge_;
   EmbeddedCron cron_;

@@ -52,6 +52,12 @@ std::string ValueLedger::Store(World& world, HostId host) {
   return key_;
 }
 
+void ValueLedger::Tick(World& world) {
+  if (!chance_.Happens(Rate::Percent(40))) return;
+  const HostId host(1 + chance_.Below(world.host_count()));
+  if (world.node(host) != nullptr) Store(world, host);
+}
+
 void ValueLedger::Hear(World& world, const Notice& notice) {
   const auto* const told = std::get_if<AnswerRequest>(&notice.what);
   const Node* const node = world.node(notice.host);

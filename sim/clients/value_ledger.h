@@ -5,7 +5,9 @@
 #include <map>
 #include <string>
 
+#include "sim/clients/workload.h"
 #include "sim/judge/judge.h"
+#include "sim/world/chance.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
@@ -14,15 +16,17 @@ namespace cachalot::sim {
 // all clusters of a run: only a fault may destroy its last copy on a disk
 // (engine/birth/README.md, B16). It finds the copies by their bytes, without
 // the engine's help.
-class ValueLedger : public Watcher {
+class ValueLedger : public Workload {
  public:
-  // `judge` outlives this object.
-  explicit ValueLedger(Judge* judge) : judge_(*judge) {}
+  // The arguments outlive this object.
+  ValueLedger(ChoiceSource* choices, Judge* judge)
+      : chance_(choices, "ledger"), judge_(*judge) {}
 
   // Begins to store a value under a new key, and returns that key. A write that
   // is under way is abandoned. REQUIRES: a process runs at `host`.
   std::string Store(World& world, HostId host);
-  void Hear(World& world, const Notice& notice);
+  void Tick(World& world) override;
+  void Hear(World& world, const Notice& notice) override;
 
   // Whether the value was acknowledged, and no fault has destroyed it.
   bool Follows(const std::string& key) const { return values_.contains(key); }
@@ -37,6 +41,7 @@ class ValueLedger : public Watcher {
  private:
   void Audit(const World& world, HostId host);
 
+  Chance chance_;
   Judge& judge_;
   uint64_t writes_ = 0;
   // Of the write that is under way.

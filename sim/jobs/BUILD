@@ -7,6 +7,7 @@ room(
         "//engine/types",
         "//sim/agents",
         "//sim/checkers",
+        "//sim/clients",
         "//sim/world",
         "//sim/world:describe",
     ],

@@ -12,6 +12,7 @@ namespace cachalot::sim {
 namespace {
 
 constexpr absl::Duration kLookInterval = absl::Milliseconds(100);
+constexpr absl::Duration kAwaitInterval = absl::Milliseconds(5);
 constexpr absl::Duration kPromptBound = absl::Milliseconds(300);
 constexpr absl::Duration kFailoverBound = absl::Seconds(3);
 constexpr absl::Duration kSkewMax = absl::Milliseconds(20);
@@ -35,18 +36,17 @@ std::vector<HostId> ListHosts(const World& world) {
 
 }  // namespace
 
-JobTrial::JobTrial(World& world, Judge& judge, ClientWorld& clients,
-                   ChoiceSource* choices,
-                   std::function<void(absl::Duration)> wait)
-    : world_(world),
-      judge_(judge),
-      clients_(clients),
+JobTrial::JobTrial(ChoiceSource* choices, Simulation* simulation,
+                   ClientWorld* clients)
+    : simulation_(*simulation),
+      world_(simulation->world()),
+      clients_(*clients),
       choices_(choices),
-      wait_(std::move(wait)),
       chance_(choices, "job-trial") {}
 
-void JobTrial::Run() {
-  wait_(absl::Seconds(10));  // the cluster has all its voters
+void JobTrial::Start(Simulation& /*simulation*/) {
+  simulation_.set_subject("a job trial");
+  simulation_.Wait(absl::Seconds(10));  // the cluster has all its voters
   operator_ = clients_.Launch({.agents = ListHosts(world_)});
   clients_.Find(operator_)->set_listener([this](const Notice& notice) {
     if (const auto* const answered = std::get_if<AnswerRequest>(&notice.what))
@@ -67,7 +67,7 @@ void JobTrial::Run() {
   episodes.resize(4);
   for (const auto episode : episodes) {
     chance_.BeginItem();
-    if (!has_failed()) (this->*episode)();
+    if (!simulation_.has_failed()) (this->*episode)();
   }
   StopAll();
   runners_.clear();
@@ -104,7 +104,8 @@ void JobTrial::StartRunner(size_t place) {
   if (chance.Happens(Rate::Percent(50))) options.home = options.agents.front();
   runners_[place].reset();
   runners_[place] = std::make_unique<RunnerProcess>(
-      RunnerProcess::Shared{world_, judge_, clients_, runs_, habits_},
+      RunnerProcess::Shared{world_, simulation_.judge(), clients_, runs_,
+                            habits_},
       absl::StrCat("host", place), options,
       Chance(choices_, "job-runs", started_runners_));
   runners_[place]->SetClockError(
@@ -122,9 +123,9 @@ void JobTrial::ConfigureRunner(size_t place) {
 // --- Without faults ----------------------------------------------------------
 
 void JobTrial::RunWithoutFaults() {
-  wait_(absl::Seconds(1));
+  simulation_.Wait(absl::Seconds(1));
   const absl::Time from = WallAt(world_.now());
-  wait_(absl::Seconds(8));
+  simulation_.Wait(absl::Seconds(8));
   for (const Job& job : jobs_) {
     for (absl::Time tick = job.options.schedule.After(from);
          tick < from + absl::Seconds(6); tick += job.interval) {
@@ -140,17 +141,17 @@ void JobTrial::DemandTick(const Job& job, absl::Time tick) {
   for (const SimulatedRun& run : runs_.RunsOf(job.options.name)) {
     if (run.order.tick != tick) continue;
     const absl::Duration delay = WallAt(run.start) - due;
-    Demand(-2 * kSkewMax <= delay && delay <= kPromptBound,
-           "a run starts when it is due");
-    Demand(last == nullptr || last->host != run.host,
-           "a retry runs on another host");
+    simulation_.Demand(-2 * kSkewMax <= delay && delay <= kPromptBound,
+                       "a run starts when it is due");
+    simulation_.Demand(last == nullptr || last->host != run.host,
+                       "a retry runs on another host");
     due = WallAt(run.CommandEnd()) + policy.retry_delay;
     last = &run;
   }
-  Demand(last != nullptr, "each tick runs");
-  Demand(last == nullptr || !last->HasFailed() ||
-             last->order.attempt > policy.retries,
-         "a failed run is retried");
+  simulation_.Demand(last != nullptr, "each tick runs");
+  simulation_.Demand(last == nullptr || !last->HasFailed() ||
+                         last->order.attempt > policy.retries,
+                     "a failed run is retried");
 }
 
 // All schedules of the trial have the even seconds.
@@ -158,10 +159,9 @@ void JobTrial::DemandTraces(absl::Time from) {
   const CronSchedule shared = Every(absl::Seconds(2));
   for (const Job& job : jobs_) {
     for (absl::Time tick = shared.After(from);
-         tick < WallAt(world_.now()) && !has_failed();
+         tick < WallAt(world_.now()) && !simulation_.has_failed();
          tick = shared.After(tick)) {
-      if (const Complaint complaint = runs_.CheckTrace(job.options.name, tick))
-        judge_.Complain(world_, HostId(1), *complaint);
+      simulation_.Complain(runs_.CheckTrace(job.options.name, tick));
     }
   }
 }
@@ -172,8 +172,9 @@ void JobTrial::GiveOrders() {
   Order(kManualJob, [this](JobStatus& status) {
     status.triggered_at = WallAt(world_.now());
   });
-  Await("a triggered job starts", absl::Seconds(1),
-        [&] { return runs_.RunsOf(kManualJob).size() > manual_runs; });
+  simulation_.Await(
+      "a triggered job starts", {absl::Seconds(1), kAwaitInterval},
+      [&] { return runs_.RunsOf(kManualJob).size() > manual_runs; });
 
   const Job& job = jobs_.front();
   const JobJudge::Runs& runs = runs_.RunsOf(job.options.name);
@@ -183,19 +184,21 @@ void JobTrial::GiveOrders() {
   // The ticks of the retirement stay unrun if no runner sees them pass.
   const bool stops_runners = chance_.Happens(Rate::Percent(50));
   if (stops_runners) StopAll();
-  wait_(absl::Seconds(5));
-  Demand(runs.size() == count, "a retired job does not run");
+  simulation_.Wait(absl::Seconds(5));
+  simulation_.Demand(runs.size() == count, "a retired job does not run");
   const absl::Time resumed_at = WallAt(world_.now());
   Order(job.options.name,
         [&](JobStatus& status) { status.Resume(resumed_at); });
   for (size_t i = 0; stops_runners && i < runners_.size(); ++i) StartRunner(i);
-  if (!Await("a resumed job runs", job.interval + kFailoverBound,
-             [&] { return runs.size() > count; })) {
+  if (!simulation_.Await("a resumed job runs",
+                         {job.interval + kFailoverBound, kAwaitInterval},
+                         [&] { return runs.size() > count; })) {
     return;
   }
-  Demand(runs[count].order.attempt > 1 ||
-             runs[count].order.tick + job.options.delay() > resumed_at,
-         "no tick of the retirement runs");
+  simulation_.Demand(
+      runs[count].order.attempt > 1 ||
+          runs[count].order.tick + job.options.delay() > resumed_at,
+      "no tick of the retirement runs");
 }
 
 // --- Faults ------------------------------------------------------------------
@@ -245,7 +248,7 @@ void JobTrial::FailARunner() {
     Observe("a runner is killed", time, LongBound());
     StartRunner(place);
   }
-  wait_(kFailoverBound);
+  simulation_.Wait(kFailoverBound);
 }
 
 // A clock that stays ahead for longer than a lease stops the job (J4).
@@ -268,8 +271,9 @@ void JobTrial::RestartARunner() {
   const size_t place = chance_.Below(runners_.size());
   const absl::Duration drain = absl::Seconds(chance_.Below(3));
   runners_[place]->Stop(drain);
-  Await("a runner ends after its drain", drain + kPromptBound,
-        [&] { return runners_[place]->has_ended(); });
+  simulation_.Await("a runner ends after its drain",
+                    {drain + kPromptBound, kAwaitInterval},
+                    [&] { return runners_[place]->has_ended(); });
   Observe("a runner has drained", absl::Seconds(6), kFailoverBound);
   DemandTraces(from);
   StartRunner(place);
@@ -282,7 +286,7 @@ void JobTrial::Reload() {
   job.options.schedule = Every(job.interval);
   for (size_t place = 0; place < runners_.size(); ++place) {
     if (chance_.Happens(Rate::Percent(50))) runners_[place]->Configure({});
-    wait_(chance_.Between(absl::ZeroDuration(), absl::Seconds(2)));
+    simulation_.Wait(chance_.Between(absl::ZeroDuration(), absl::Seconds(2)));
     ConfigureRunner(place);
   }
   Observe("the jobs are reloaded", absl::Seconds(6), kFailoverBound);
@@ -304,7 +308,7 @@ void JobTrial::RunStorm() {
     return static_cast<Mishap>(
         1 + mishaps.Below(static_cast<uint64_t>(kLastConnectionMishap)));
   });
-  for (int round = 0; round < 15 && !has_failed(); ++round) {
+  for (int round = 0; round < 15 && !simulation_.has_failed(); ++round) {
     chance_.BeginItem();
     const size_t place = chance_.Below(runners_.size());
     const HostId host = chance_.Pick(ListHosts(world_));
@@ -324,13 +328,13 @@ void JobTrial::RunStorm() {
         status.triggered_at = WallAt(world_.now());
       });
     }
-    wait_(chance_.Between(absl::ZeroDuration(), absl::Seconds(3)));
+    simulation_.Wait(chance_.Between(absl::ZeroDuration(), absl::Seconds(3)));
     if (fault == 2) world_.Resume(host);
   }
   clients_.set_misfortune(nullptr);
   for (const auto& runner : runners_)
     runner->SetClockError(absl::ZeroDuration());
-  wait_(ttl_ * 3 / 2);
+  simulation_.Wait(ttl_ * 3 / 2);
   Recover();
 }
 
@@ -340,10 +344,12 @@ void JobTrial::Recover() {
 
 void JobTrial::StopAll() {
   for (const auto& runner : runners_) runner->Stop(absl::Seconds(5));
-  if (!Await("all runners end", absl::Seconds(8), [this] {
-        return absl::c_all_of(
-            runners_, [](const auto& runner) { return runner->has_ended(); });
-      })) {
+  if (!simulation_.Await(
+          "all runners end", {absl::Seconds(8), kAwaitInterval}, [this] {
+            return absl::c_all_of(runners_, [](const auto& runner) {
+              return runner->has_ended();
+            });
+          })) {
     return;
   }
   for (const Job& job : jobs_) {
@@ -352,12 +358,13 @@ void JobTrial::StopAll() {
         JobStatus::Parse(stored.values.empty() ? "" : stored.values.front());
     const JobJudge::Runs& runs = runs_.RunsOf(job.options.name);
     const JobRun* const last = status.last();
-    Demand(last != nullptr && !status.current.has_value() && !runs.empty() &&
-               last->tick == runs.back().order.tick &&
-               last->host == runs.back().host &&
-               last->attempt == runs.back().order.attempt &&
-               (last->exit_code != 0) == runs.back().HasFailed(),
-           "the status shows the last run");
+    simulation_.Demand(last != nullptr && !status.current.has_value() &&
+                           !runs.empty() &&
+                           last->tick == runs.back().order.tick &&
+                           last->host == runs.back().host &&
+                           last->attempt == runs.back().order.attempt &&
+                           (last->exit_code != 0) == runs.back().HasFailed(),
+                       "the status shows the last run");
   }
 }
 
@@ -367,33 +374,18 @@ void JobTrial::Observe(absl::string_view fault, absl::Duration time,
                        absl::Duration bound) {
   world_.NoteIntervention(fault);
   const RealInstant began = world_.now();
-  while (!has_failed() && world_.now() < began + time) {
-    wait_(kLookInterval);
+  while (!simulation_.has_failed() && world_.now() < began + time) {
+    simulation_.Wait(kLookInterval);
     for (const Job& job : jobs_) {
       const JobJudge::Runs& runs = runs_.RunsOf(job.options.name);
       const RealInstant busy_until =
           runs.empty() ? began : std::max(began, runs.back().CommandEnd());
       if (world_.now() <= busy_until + job.interval + bound) continue;
-      Demand(false,
-             absl::StrCat("a tick of ", job.options.name, " starts within ",
-                          absl::FormatDuration(bound), " when ", fault));
+      simulation_.Demand(
+          false, absl::StrCat("a tick of ", job.options.name, " starts within ",
+                              absl::FormatDuration(bound), " when ", fault));
     }
   }
-}
-
-bool JobTrial::Await(absl::string_view claim, absl::Duration within,
-                     absl::FunctionRef<bool()> is_true) {
-  const RealInstant deadline = world_.now() + within;
-  while (!has_failed() && !is_true() && world_.now() < deadline)
-    wait_(absl::Milliseconds(5));
-  Demand(is_true(), claim);
-  return !has_failed();
-}
-
-void JobTrial::Demand(bool is_true, absl::string_view claim) {
-  if (is_true || has_failed()) return;
-  judge_.Complain(world_, HostId(1),
-                  absl::StrCat("in a job trial, it is false that ", claim));
 }
 
 void JobTrial::Order(const std::string& job,
@@ -412,8 +404,9 @@ void JobTrial::Order(const std::string& job,
 Answer JobTrial::Ask(Request request) {
   answer_.reset();
   clients_.Find(operator_)->Submit(world_, std::move(request));
-  Await("an operator gets an answer", absl::Minutes(1),
-        [this] { return answer_.has_value(); });
+  simulation_.Await("an operator gets an answer",
+                    {absl::Minutes(1), kAwaitInterval},
+                    [this] { return answer_.has_value(); });
   return answer_.value_or(Answer());
 }
 

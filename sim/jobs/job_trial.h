@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +12,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/jobs/job_status.h"
+#include "sim/clients/simulation.h"
+#include "sim/clients/workload.h"
 #include "sim/jobs/job_judge.h"
 #include "sim/jobs/runner_process.h"
 
@@ -20,13 +21,15 @@ namespace cachalot::sim {
 
 // Runs scheduled jobs in a world of agents under faults, and demands the bounds
 // of README.md. After the first violation it does nothing.
-class JobTrial {
+class JobTrial : public Workload {
  public:
-  // The references outlive the trial. `wait` runs the world.
-  JobTrial(World& world, Judge& judge, ClientWorld& clients,
-           ChoiceSource* choices, std::function<void(absl::Duration)> wait);
+  // It draws its jobs and faults as it runs.
+  struct Options {};
 
-  void Run();
+  // The arguments outlive the trial.
+  JobTrial(ChoiceSource* choices, Simulation* simulation, ClientWorld* clients);
+
+  void Start(Simulation& simulation) override;
 
  private:
   struct Job {
@@ -55,22 +58,17 @@ class JobTrial {
   void Observe(absl::string_view fault, absl::Duration time,
                absl::Duration bound);
   void Recover();
-  bool Await(absl::string_view claim, absl::Duration within,
-             absl::FunctionRef<bool()> is_true);
-  void Demand(bool is_true, absl::string_view claim);
   // As `cachalot jobs` does.
   void Order(const std::string& job,
              absl::FunctionRef<void(JobStatus&)> change);
   Answer Ask(Request request);
   absl::Time WallAt(RealInstant at) const;
   absl::Duration LongBound() const { return 2 * ttl_ + absl::Seconds(3); }
-  bool has_failed() const { return !judge_.violations().empty(); }
 
+  Simulation& simulation_;
   World& world_;
-  Judge& judge_;
   ClientWorld& clients_;
   ChoiceSource* const choices_;
-  const std::function<void(absl::Duration)> wait_;
   Chance chance_;
   JobJudge runs_;
   RunHabits habits_;

@@ -1,7 +1,6 @@
 #include "sim/judge/continuity.h"
 
 #include <algorithm>
-#include <utility>
 #include <variant>
 
 #include "engine/node/node.h"
@@ -19,9 +18,11 @@ void Continuity::Observed(const World& world, HostId host,
   const auto* const dissolved = std::get_if<ClusterDissolved>(&observation);
   if (dissolved == nullptr || clones_.contains(host)) return;
   if (lost_.contains(dissolved->other) && !lost_.contains(dissolved->cluster)) {
-    Complain(world, host, "goes over to a cluster that was declared lost");
+    judge_.Complain(world, host,
+                    "goes over to a cluster that was declared lost");
   } else if (protected_.contains(dissolved->cluster)) {
-    Complain(world, host, "gives up a log with stored values without an order");
+    judge_.Complain(world, host,
+                    "gives up a log with stored values without an order");
   }
 }
 
@@ -38,17 +39,12 @@ void Continuity::Stepped(const World& world, HostId host, const Event& event,
       continue;
     const FencingToken token = reply->answer.token;
     if (is_one_cluster_ && lost_.contains(world.node(host)->identity().cluster))
-      Complain(world, host, "grants a lock beside its successor");
+      judge_.Complain(world, host, "grants a lock beside its successor");
     if (is_one_cluster_ && token <= highest_)
-      Complain(world, host, Say("grants token ", token, " after ", highest_));
+      judge_.Complain(world, host,
+                      Say("grants token ", token, " after ", highest_));
     highest_ = std::max(highest_, token);
   }
-}
-
-void Continuity::Complain(const World& world, HostId host,
-                          std::string sentence) {
-  if (!violation_.has_value())
-    violation_ = {std::move(sentence), host, world.steps(), world.now()};
 }
 
 }  // namespace cachalot::sim

@@ -1,9 +1,7 @@
 #ifndef SIM_JUDGE_CONTINUITY_H_
 #define SIM_JUDGE_CONTINUITY_H_
 
-#include <optional>
 #include <set>
-#include <string>
 
 #include "sim/judge/judge.h"
 #include "sim/world/world.h"
@@ -16,6 +14,9 @@ namespace cachalot::sim {
 // log.
 class Continuity : public Watcher {
  public:
+  // `judge` only receives the violations, and outlives this object.
+  explicit Continuity(Judge* judge) : judge_(*judge) {}
+
   // What the operator does, before it does so.
   void NoteStoredValue(ClusterId cluster) { protected_.insert(cluster); }
   void NoteDissolution(ClusterId cluster) { protected_.erase(cluster); }
@@ -29,17 +30,14 @@ class Continuity : public Watcher {
   void Stepped(const World& world, HostId host, const Event& event,
                const Actions& actions) override;
 
-  void Complain(const World& world, HostId host, std::string sentence);
-  const std::optional<Violation>& violation() const { return violation_; }
-
  private:
+  Judge& judge_;
   std::set<ClusterId> protected_;
   std::set<ClusterId> lost_;
   std::set<HostId> clones_;
   std::set<RequestId> acquires_;  // that are open
   bool is_one_cluster_ = false;
   FencingToken highest_;
-  std::optional<Violation> violation_;  // the first
 };
 
 }  // namespace cachalot::sim

@@ -1,86 +1,43 @@
 #include "sim/run/disasters.h"
 
 #include <cstddef>
-#include <cstdint>
-#include <map>
-#include <string>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/container/btree_set.h"
-#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "engine/node/node.h"
-#include "sim/judge/continuity.h"
-#include "sim/world/chance.h"
-#include "sim/world/world.h"
+#include "engine/types/action.h"
+#include "engine/types/address.h"
+#include "engine/types/event.h"
+#include "engine/types/saved_state.h"
+#include "sim/world/fault.h"
 
 namespace cachalot::sim {
-namespace {
 
-class DisasterTrial {
- public:
-  DisasterTrial(const Plan& plan, ChoiceSource* choices,
-                const RunOptions& options)
-      : world_(plan.world, choices, options.trace),
-        chance_(choices, "disaster") {
-    world_.AddWatcher(&judge_);
-    for (Watcher* watcher : options.watchers)
-      world_.AddWatcher(watcher, /*listens=*/true);
-    for (const HostOptions& host : plan.hosts) {
-      (2 * members_.size() < plan.hosts.size() ? members_ : spares_)
-          .push_back(world_.AddHost(host));
-    }
-  }
+DisasterTrial::DisasterTrial(Disaster disaster, ChoiceSource* choices,
+                             Simulation* simulation, Continuity* judge)
+    : disaster_(disaster),
+      simulation_(*simulation),
+      world_(simulation->world()),
+      judge_(*judge),
+      chance_(choices, "disaster") {
+  for (const HostId host : world_.hosts())
+    (2 * members_.size() < world_.host_count() ? members_ : spares_)
+        .push_back(host);
+}
 
-  RunResult Run(Disaster disaster);
+void DisasterTrial::Hear(World& /*world*/, const Notice& notice) {
+  if (const auto* const reply = std::get_if<AnswerRequest>(&notice.what))
+    answers_[reply->request] = reply->answer;
+}
 
- private:
-  using Hosts = std::vector<HostId>;
-
-  static constexpr char kKey[] = "offset";
-  // Longer than a session, and than a member waits for its leader.
-  static constexpr absl::Duration kOutage = absl::Seconds(13);
-
-  void BringBackLostMachines();
-  void CloneDisks();
-  void RevertDisks();
-  void MoveAMachine();
-
-  void Configure(const Hosts& hosts, const Hosts& seeds);
-  void Bootstrap(const Hosts& hosts);
-  void Isolate(const Hosts& hosts);
-  void Recover(HostId host);
-  // Both wait for the lock. Store() returns its new value.
-  std::string Store(HostId host);
-  void DemandValue(const Hosts& hosts, const std::string& value);
-  Answer Lock(HostId host);
-  Answer Ask(HostId host, Request request);
-  ClusterId ClusterAt(HostId host) const {
-    return world_.node(host)->identity().cluster;
-  }
-  bool Toss() { return chance_.Happens(Rate::Percent(50)); }
-  void Wait(absl::Duration time);
-  void Await(const std::string& what, absl::FunctionRef<bool()> is_so);
-  void Demand(bool is_so, HostId host, const std::string& complaint) {
-    if (!is_so) judge_.Complain(world_, host, complaint);
-  }
-
-  World world_;
-  Continuity judge_;
-  Chance chance_;
-  Hosts members_;
-  Hosts spares_;
-  std::map<RequestId, Answer> answers_;
-  uint64_t grants_ = 0;
-};
-
-RunResult DisasterTrial::Run(Disaster disaster) {
+void DisasterTrial::Start(Simulation& /*simulation*/) {
+  simulation_.set_subject("the operator");
   Bootstrap(members_);
   world_.fault_counts().AddAll(Fault::kMistake);
-  switch (disaster) {
+  switch (disaster_) {
     case Disaster::kLostMachinesReturn:
       BringBackLostMachines();
       break;
@@ -94,15 +51,6 @@ RunResult DisasterTrial::Run(Disaster disaster) {
       MoveAMachine();
       break;
   }
-  RunResult result;
-  result.violation = judge_.violation();
-  result.steps = world_.steps();
-  result.simulated = world_.now() - RealInstant();
-  result.hash = world_.hash();
-  result.grants = grants_;
-  result.network = world_.network().counters();
-  result.faults = world_.fault_counts();
-  return result;
 }
 
 // --- The disasters -----------------------------------------------------------
@@ -111,7 +59,7 @@ void DisasterTrial::BringBackLostMachines() {
   enum class Absence : uint8_t { kPowerFailure, kPause, kPartition };
   const auto absence = static_cast<Absence>(chance_.Below(3));
   Store(members_[0]);
-  Wait(absl::Seconds(1));
+  simulation_.Wait(absl::Seconds(1));
   Hosts lost = members_;
   // Of two members, the founder has the only vote.
   if (lost.size() > 2) chance_.Shuffle(lost);
@@ -128,7 +76,7 @@ void DisasterTrial::BringBackLostMachines() {
   for (const HostId host : spares_) world_.Start(host);
   std::string value = Store(spares_[0]);
   for (uint64_t again = chance_.Below(3); again > 0; --again) {
-    Wait(absl::Seconds(6));
+    simulation_.Wait(absl::Seconds(6));
     judge_.NoteDeclaredLost(ClusterAt(survivor));
     for (const HostId host : spares_) world_.Crash(host);
     Recover(survivor);
@@ -138,7 +86,7 @@ void DisasterTrial::BringBackLostMachines() {
   }
   Isolate({});
   // A cluster behind a partition has never stopped serving.
-  if (absence == Absence::kPartition) Wait(kOutage);
+  if (absence == Absence::kPartition) simulation_.Wait(kOutage);
   judge_.ExpectOneCluster();
   // The successor is slower to answer than the lost members are to elect.
   world_.SlowDown(survivor,
@@ -153,7 +101,7 @@ void DisasterTrial::BringBackLostMachines() {
 
 void DisasterTrial::CloneDisks() {
   std::string value = Store(members_[0]);
-  Wait(chance_.Between(absl::ZeroDuration(), absl::Seconds(3)));
+  simulation_.Wait(chance_.Between(absl::ZeroDuration(), absl::Seconds(3)));
   Hosts originals = members_;
   chance_.Shuffle(originals);
   Hosts clones = spares_;
@@ -169,21 +117,21 @@ void DisasterTrial::CloneDisks() {
   if (has_firewall) Isolate(clones);
   Configure(clones, clones);
   for (const HostId host : clones) world_.Start(host);
-  Wait(chance_.Between(absl::ZeroDuration(), kOutage));
+  simulation_.Wait(chance_.Between(absl::ZeroDuration(), kOutage));
   for (const HostId host : has_firewall&& Toss() ? clones : Hosts()) {
     world_.Crash(host);
     // It may have forgotten the addresses of the originals, and never meet
     // them.
     Configure({host}, members_);
     world_.Start(host);
-    Wait(absl::Seconds(4));
+    simulation_.Wait(absl::Seconds(4));
   }
   // The operator rehearses a recovery.
   if (has_firewall &&
       world_.node(clones[0])->FindRecovery() == Recovery::kPossible && Toss())
     Recover(clones[0]);
   Isolate({});
-  Wait(2 * kOutage);
+  simulation_.Wait(2 * kOutage);
   DemandValue(members_, value);
   const bool is_reported = absl::c_any_of(members_, [this](HostId host) {
     return !world_.node(host)->Diagnose().duplicates.empty();
@@ -201,13 +149,13 @@ void DisasterTrial::RevertDisks() {
   std::vector<std::map<HostId, SavedState>> copies(1);
   for (uint64_t starts = 3 + chance_.Below(3); starts > 0; --starts) {
     Store(chance_.Pick(members_));
-    Wait(absl::Seconds(1));
+    simulation_.Wait(absl::Seconds(1));
     copies.emplace_back();
     for (const HostId host : members_) {
       world_.Crash(host);
       copies.back()[host] = world_.disk(host).contents();
     }
-    Wait(absl::Seconds(2));
+    simulation_.Wait(absl::Seconds(2));
     std::map<HostId, SavedState>& disks = copies[chance_.Below(copies.size())];
     for (const HostId host : members_) {
       world_.ReplaceDisk(host, disks[host]);
@@ -223,18 +171,18 @@ void DisasterTrial::MoveAMachine() {
   if (Toss()) std::swap(members_, spares_);
   const std::string first = Store(members_[0]);
   const std::string second = Store(spares_[0]);
-  Wait(absl::Seconds(1));
+  simulation_.Wait(absl::Seconds(1));
   const HostId moved = chance_.Pick(members_);
   // The others may be down when it starts with its new seeds.
   const Hosts stopped = Toss() ? members_ : Hosts{moved};
   for (const HostId host : stopped) world_.Crash(host);
   Configure({moved}, spares_);
   world_.Start(moved);
-  Wait(chance_.Between(absl::ZeroDuration(), 2 * kOutage));
+  simulation_.Wait(chance_.Between(absl::ZeroDuration(), 2 * kOutage));
   for (const HostId host : stopped) {
     if (host != moved) world_.Start(host);
   }
-  Wait(kOutage);
+  simulation_.Wait(kOutage);
   DemandValue(members_, first);
   DemandValue(spares_, second);
   for (const HostId host : {members_[0], spares_[0]})
@@ -244,7 +192,7 @@ void DisasterTrial::MoveAMachine() {
   const HostId ending = keeps_first ? spares_[0] : moved;
   judge_.NoteDissolution(ClusterAt(ending));
   world_.Dissolve(ending, ClusterAt(keeps_first ? moved : spares_[0]));
-  Wait(DissolutionOrdered::Timeout());
+  simulation_.Wait(DissolutionOrdered::Timeout());
   judge_.ExpectOneCluster();
   for (const Hosts& hosts : {members_, spares_})
     DemandValue(hosts, keeps_first ? first : second);
@@ -269,7 +217,7 @@ void DisasterTrial::Bootstrap(const Hosts& hosts) {
     world_.Start(host);
   }
   // Each member gets its vote, and stores the addresses of the others.
-  Wait(kOutage);
+  simulation_.Wait(kOutage);
 }
 
 void DisasterTrial::Isolate(const Hosts& hosts) {
@@ -279,11 +227,12 @@ void DisasterTrial::Isolate(const Hosts& hosts) {
 }
 
 void DisasterTrial::Recover(HostId host) {
-  Await("the loss of the quorum", [&] {
+  simulation_.Await("the quorum is lost", kBound, [&] {
     return world_.node(host)->FindRecovery() == Recovery::kPossible;
   });
   world_.Recover(host);
-  Await("a recovery", [&] { return !world_.IsRecovering(host); });
+  simulation_.Await("a recovery ends", kBound,
+                    [&] { return !world_.IsRecovering(host); });
 }
 
 std::string DisasterTrial::Store(HostId host) {
@@ -319,40 +268,9 @@ Answer DisasterTrial::Lock(HostId host) {
 
 Answer DisasterTrial::Ask(HostId host, Request request) {
   const RequestId id = world_.Submit(host, std::move(request));
-  Await("an answer", [&] { return answers_.contains(id); });
+  simulation_.Await("a request is answered", kBound,
+                    [&] { return answers_.contains(id); });
   return answers_[id];
-}
-
-void DisasterTrial::Wait(absl::Duration time) {
-  const RealInstant end = world_.now() + time;
-  while (!judge_.violation().has_value()) {
-    if (world_.NextDue() > end) return world_.PassTime(end);
-    world_.RunNext();
-    for (const Notice& notice : world_.TakeNotices()) {
-      if (const auto* const reply = std::get_if<AnswerRequest>(&notice.what))
-        answers_[reply->request] = reply->answer;
-    }
-  }
-}
-
-void DisasterTrial::Await(const std::string& what,
-                          absl::FunctionRef<bool()> is_so) {
-  const RealInstant end = world_.now() + absl::Seconds(90);
-  while (!judge_.violation().has_value() && !is_so()) {
-    Demand(world_.now() < end, members_[0],
-           "the operator has waited 90s for " + what);
-    Wait(absl::Milliseconds(20));
-  }
-}
-
-}  // namespace
-
-RunResult RunDisaster(const Plan& plan, ChoiceSource* choices,
-                      const RunOptions& options) {
-  RunResult result = DisasterTrial(plan, choices, options).Run(*plan.disaster);
-  result.seed = plan.seed;
-  if (choices->records()) result.choices = choices->TakeLog();
-  return result;
 }
 
 }  // namespace cachalot::sim

@@ -12,8 +12,8 @@
 
 namespace cachalot::sim {
 
-// The options of single components. plan.h draws those that depend on each
-// other.
+// The options of single components. random_plan.h draws those that depend on
+// each other.
 
 // The largest rate error of clocks that break their bound.
 inline constexpr int64_t kOutOfBoundPpm = 400000;

@@ -7,7 +7,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
-#include "sim/clients/workload.h"
+#include "sim/clients/lock_workload.h"
 #include "sim/judge/convergence.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
@@ -29,7 +29,7 @@ class LargeWorld : private Watcher {
         world_({}, &choices_),
         // A node's invariants cost in proportion to the members.
         judge_({.one_birth = true, .invariants_every = 16 * members}),
-        workload_({.clients_per_host = 1, .keys = 4}, &choices_) {
+        workload_({.clients_per_host = 1, .keys = 4}, &choices_, &judge_) {
     world_.AddWatcher(&judge_);
     world_.AddWatcher(this);
     for (uint64_t i = 1; i <= members; ++i) {
@@ -219,7 +219,7 @@ class LargeWorld : private Watcher {
   Chance chance_;
   World world_;
   Judge judge_;
-  Workload workload_;
+  LockWorkload workload_;
   std::set<HostId> harmed_;          // slow or cut off in this stage
   std::set<HostId> falsely_failed_;  // in this stage
   LargeWorldResult result_;

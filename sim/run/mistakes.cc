@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/node/node.h"
-#include "sim/run/operator.h"
 
 namespace cachalot::sim {
 namespace {
@@ -13,6 +12,8 @@ constexpr HostId kFounder = HostId(1);
 // Longer than any lock is valid, and than a member waits for its leader.
 constexpr absl::Duration kLongOutage = absl::Seconds(13);
 constexpr absl::Duration kSoak = absl::Seconds(20);
+constexpr Simulation::Bound kCommandBound = {absl::Seconds(30),
+                                             absl::Milliseconds(50)};
 
 }  // namespace
 
@@ -60,24 +61,26 @@ MistakeTrial::MistakeTrial(Options options, ChoiceSource* choices,
                            Context context)
     : options_(std::move(options)),
       chance_(choices, "mistakes"),
-      run_(std::move(context)),
-      world_(run_.world) {}
+      run_(context),
+      simulation_(context.simulation),
+      world_(simulation_.world()) {}
 
-void MistakeTrial::Run() {
-  run_.converge();
+void MistakeTrial::Start(Simulation& /*simulation*/) {
+  simulation_.set_subject("the operator");
+  run_.progress.Demand();
   for (const Mistake mistake : options_.mistakes) {
-    if (has_failed()) return;
+    if (simulation_.has_failed()) return;
     live_.push_back(Store(ShuffledHosts().front()));
     // Each member gets the value, and stores the addresses of the others.
-    run_.wait(absl::Seconds(6));
-    if (has_failed()) return;
+    simulation_.Wait(absl::Seconds(6));
+    if (simulation_.has_failed()) return;
     world_.fault_counts().AddAll(Fault::kMistake);
     Make(mistake);
-    run_.converge();
+    run_.progress.Demand();
     for (const std::string& key : live_) {
-      if (!has_failed())
-        Demand(run_.ledger.IsLiveIn(FindCluster(), key),
-               "the cluster lacks " + key);
+      if (!simulation_.has_failed())
+        simulation_.Demand(run_.ledger.IsLiveIn(FindCluster(), key),
+                           "the cluster has " + key);
     }
   }
 }
@@ -113,12 +116,12 @@ void MistakeTrial::AddNewcomer(bool starts_first) {
   const NodeId replaced = world_.node(newcomer)->id();
   // Two founders both vote, so the operator has to recover their cluster.
   const bool loses_quorum =
-      run_.judge.configuration(cluster).voters.size() == 2;
+      simulation_.judge().configuration(cluster).voters.size() == 2;
   world_.Crash(newcomer);
   // A machine without state or seeds cannot know that it follows a lost
   // cluster, so the operator waits for its leases (tools/docs/recovery.md).
-  run_.wait(loses_quorum ? world_.node_options(newcomer).validity_max
-                         : absl::Seconds(2));
+  simulation_.Wait(loses_quorum ? world_.node_options(newcomer).validity_max
+                                : absl::Seconds(2));
   if (others.size() > 1 && chance_.Happens(Rate::Percent(70)))
     world_.Submit(others[0], KickRequest{replaced});
   const std::string foreign = RunAlone(newcomer);
@@ -126,27 +129,28 @@ void MistakeTrial::AddNewcomer(bool starts_first) {
     for (const HostId host : others) world_.Crash(host);
     world_.Start(newcomer);
     for (const HostId host : others) {
-      run_.wait(chance_.Between(absl::ZeroDuration(), 2 * kLongOutage));
+      simulation_.Wait(chance_.Between(absl::ZeroDuration(), 2 * kLongOutage));
       world_.Start(host);
     }
   }
-  run_.converge();
-  if (has_failed() || loses_quorum) return;
-  Demand(FindCluster() == cluster, "a newcomer has ended the cluster");
-  Demand(foreign.empty() || !run_.ledger.IsLiveIn(cluster, foreign),
-         "a newcomer's value has entered a working cluster");
+  run_.progress.Demand();
+  if (simulation_.has_failed() || loses_quorum) return;
+  simulation_.Demand(FindCluster() == cluster,
+                     "the cluster outlives a newcomer");
+  simulation_.Demand(foreign.empty() || !run_.ledger.IsLiveIn(cluster, foreign),
+                     "a newcomer's value stays out of a working cluster");
 }
 
 void MistakeTrial::StartFromOldCopy() {
   const HostId host = PickDispensable();
   const SavedState copy = world_.disk(host).contents();
   live_.push_back(Store(host));
-  run_.wait(absl::Seconds(1));
+  simulation_.Wait(absl::Seconds(1));
   // See "Assumptions" in sim/world/README.md.
   if (world_.FindWitnesses(copy).empty()) return;
   // The copy has no vote, and two voters need both.
   const bool loses_quorum =
-      run_.judge.configuration(FindCluster()).voters.size() == 2;
+      simulation_.judge().configuration(FindCluster()).voters.size() == 2;
   world_.Crash(host);
   world_.RestoreDisk(host, copy);
   if (!loses_quorum) return;
@@ -161,13 +165,13 @@ void MistakeTrial::EmptyTheMajority(bool is_survivor_down) {
     return;
   WipeAllBut(survivor);
   if (is_survivor_down) world_.Crash(survivor);
-  run_.wait(kLongOutage);
+  simulation_.Wait(kLongOutage);
   for (const HostId host : ShuffledHosts()) {
     if (host != survivor) world_.Start(host);
   }
   // The survivor starts after the new cluster, or restarts at any moment.
-  run_.wait(chance_.Between(absl::Seconds(is_survivor_down ? 5 : 1),
-                            absl::Seconds(8)));
+  simulation_.Wait(chance_.Between(absl::Seconds(is_survivor_down ? 5 : 1),
+                                   absl::Seconds(8)));
   if (!is_survivor_down && chance_.Happens(Rate::Percent(40)))
     world_.Crash(survivor);
   const bool restarts = world_.node(survivor) == nullptr;
@@ -183,7 +187,7 @@ void MistakeTrial::EmptyTheMajority(bool is_survivor_down) {
 void MistakeTrial::ForceBootstrap() {
   WipeAllBut(kFounder);
   world_.Crash(kFounder);
-  run_.wait(absl::Seconds(2));
+  simulation_.Wait(absl::Seconds(2));
   world_.node_options(kFounder).force_bootstrap = true;
   world_.Start(kFounder);
   world_.node_options(kFounder).force_bootstrap = false;
@@ -192,10 +196,11 @@ void MistakeTrial::ForceBootstrap() {
 void MistakeTrial::LetAllLeave() {
   for (const HostId host : ShuffledHosts()) {
     world_.Leave(host, {.is_forced = true});
-    if (!Await("a departure", [&] { return world_.node(host) == nullptr; }))
+    if (!simulation_.Await("a member leaves", kCommandBound,
+                           [&] { return world_.node(host) == nullptr; }))
       return;
   }
-  run_.wait(kLongOutage);
+  simulation_.Wait(kLongOutage);
   live_.clear();
 }
 
@@ -204,45 +209,46 @@ void MistakeTrial::RestoreLateBackup() {
   if (options_.machines < 3) return;
   const HostId late(options_.machines);
   run_.runbooks.RaiseTokens(kFounder, absl::Hours(1));
-  run_.wait(absl::Seconds(40));
+  simulation_.Wait(absl::Seconds(40));
   world_.Crash(late);
   world_.WipeDisk(late);
-  run_.converge();
-  if (has_failed()) return;
+  run_.progress.Demand();
+  if (simulation_.has_failed()) return;
   run_.runbooks.SaveBackup(late);
   WipeAllBut(kFounder);
   Recover(kFounder);
-  run_.converge();
-  if (!has_failed()) run_.runbooks.Rebuild(/*restores=*/true);
+  run_.progress.Demand();
+  if (!simulation_.has_failed()) run_.runbooks.Rebuild(/*restores=*/true);
 }
 
 void MistakeTrial::UpgradeAndRollBack() {
   const ClusterId cluster = FindCluster();
   const auto is_final = [&] {
-    return run_.judge.configuration(cluster).features == kAllFeatures;
+    return simulation_.judge().configuration(cluster).features == kAllFeatures;
   };
   const FencingToken job = TakeLock(kFounder, "upgrade job");
   const bool is_held = chance_.Happens(Rate::Percent(50));
   if (is_held) SetHold(true);
   for (const bool is_old : {false, true, false}) {
     InstallEverywhere(is_old);
-    run_.wait(is_held ? kSoak + absl::Seconds(2) : kSoak / 2);
-    Demand(!is_final(), "an upgrade was finalized before its time");
-    if (has_failed()) return;
+    simulation_.Wait(is_held ? kSoak + absl::Seconds(2) : kSoak / 2);
+    simulation_.Demand(!is_final(), "no upgrade is finalized before its time");
+    if (simulation_.has_failed()) return;
     live_.push_back(Store(kFounder));
   }
   if (chance_.Happens(Rate::Percent(50))) {
     world_.Submit(ShuffledHosts().front(), FinalizeUpgradeRequest());
-    run_.wait(absl::Seconds(2));
+    simulation_.Wait(absl::Seconds(2));
   } else {
     if (is_held) SetHold(false);
-    run_.wait(kSoak + absl::Seconds(2));
+    simulation_.Wait(kSoak + absl::Seconds(2));
   }
-  Demand(is_final(), "an upgrade was not finalized");
-  Demand(!run_.judge.table(cluster)
-              .Get({"upgrade job", job}, ClusterTime())
-              .locks.empty(),
-         "an upgrade or a rollback has lost a lock");
+  simulation_.Demand(is_final(), "an upgrade is finalized");
+  simulation_.Demand(!simulation_.judge()
+                          .table(cluster)
+                          .Get({"upgrade job", job}, ClusterTime())
+                          .locks.empty(),
+                     "a lock outlives an upgrade and a rollback");
   world_.Submit(kFounder, ReleaseRequest{
                               .key = "upgrade job", .token = job, .holder = 1});
 }
@@ -260,7 +266,7 @@ std::string MistakeTrial::RunAlone(HostId host) {
   options.is_own_seed = true;
   world_.network().Partition(world_.now(), {HostAddress(host)});
   world_.Start(host);
-  run_.wait(chance_.Between(absl::Seconds(3), kLongOutage));
+  simulation_.Wait(chance_.Between(absl::Seconds(3), kLongOutage));
   std::string key = chance_.Happens(Rate::Percent(50)) ? Store(host) : "";
   world_.Crash(host);
   options = configured;
@@ -270,17 +276,20 @@ std::string MistakeTrial::RunAlone(HostId host) {
 
 void MistakeTrial::InstallEverywhere(bool is_old) {
   for (const HostId host : ShuffledHosts()) {
-    if (has_failed()) return;
+    if (simulation_.has_failed()) return;
     const NodeId id = world_.node(host)->id();
     world_.Leave(host, {.comes_back = true});
-    if (!Await("a stop", [&] { return world_.node(host) == nullptr; })) return;
+    if (!simulation_.Await("a member stops", kCommandBound,
+                           [&] { return world_.node(host) == nullptr; }))
+      return;
     world_.Install(host, is_old);
     world_.Start(host);
-    Await("a session",
-          [&] { return world_.node(host)->client().has_session(); });
-    Demand(world_.node(host)->id() == id,
-           "a member has lost its id with its release");
-    run_.wait(absl::Seconds(1));
+    simulation_.Await("a member has a session", kCommandBound, [&] {
+      return world_.node(host)->client().has_session();
+    });
+    simulation_.Demand(world_.node(host)->id() == id,
+                       "a member keeps its id in another release");
+    simulation_.Wait(absl::Seconds(1));
   }
 }
 
@@ -289,7 +298,7 @@ void MistakeTrial::SetHold(bool is_held) {
   world_.Submit(kFounder,
                 SetValueRequest{kUpgradeHoldKey, token, is_held ? "held" : "",
                                 /*stays=*/true});
-  run_.wait(absl::Seconds(1));
+  simulation_.Wait(absl::Seconds(1));
   world_.Submit(
       kFounder,
       ReleaseRequest{.key = kUpgradeHoldKey, .token = token, .holder = 1});
@@ -306,17 +315,19 @@ void MistakeTrial::WipeAllBut(HostId survivor) {
 }
 
 void MistakeTrial::Recover(HostId survivor) {
-  if (!Await("the loss of the quorum", [&] {
+  if (!simulation_.Await("the quorum is lost", kCommandBound, [&] {
         return world_.node(survivor)->FindRecovery() == Recovery::kPossible;
       }))
     return;
   world_.Recover(survivor);
-  Await("a recovery", [&] { return !world_.IsRecovering(survivor); });
+  simulation_.Await("a recovery ends", kCommandBound,
+                    [&] { return !world_.IsRecovering(survivor); });
 }
 
 std::string MistakeTrial::Store(HostId host) {
   std::string key = run_.ledger.Store(world_, host);
-  Await("the write of " + key, [&] { return run_.ledger.Follows(key); });
+  simulation_.Await(key + " is written", kCommandBound,
+                    [&] { return run_.ledger.Follows(key); });
   return key;
 }
 
@@ -327,28 +338,12 @@ FencingToken MistakeTrial::TakeLock(HostId host, const std::string& key) {
                      .ttl = absl::Hours(1),
                      .portable = {.holder = 1, .attempt = world_.steps()}});
   FencingToken token;
-  Await("the lock " + key, [&] {
+  simulation_.Await(key + " is granted", kCommandBound, [&] {
     if (const auto held = world_.node(host)->client().Find(request))
       token = held->token;
     return !token.IsNone();
   });
   return token;
-}
-
-// --- Waiting and judging ----------------------------------------------------
-
-bool MistakeTrial::Await(const std::string& what,
-                         absl::FunctionRef<bool()> is_so) {
-  const RealInstant end = world_.now() + absl::Seconds(30);
-  while (!has_failed() && !is_so()) {
-    Demand(world_.now() < end, "the operator has waited 30s for " + what);
-    run_.wait(absl::Milliseconds(50));
-  }
-  return !has_failed();
-}
-
-void MistakeTrial::Demand(bool is_so, const std::string& complaint) {
-  if (!is_so && !has_failed()) run_.judge.Complain(world_, kFounder, complaint);
 }
 
 ClusterId MistakeTrial::FindCluster() const {

@@ -2,25 +2,25 @@
 #define SIM_RUN_MISTAKES_H_
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
+#include "sim/clients/simulation.h"
 #include "sim/clients/value_ledger.h"
+#include "sim/clients/workload.h"
 #include "sim/judge/judge.h"
+#include "sim/recovery/operator.h"
+#include "sim/recovery/progress.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
 
-class Operator;
-
 // An operator who makes one mistake after another with durable agents. After
 // each, the trial demands what the manual promises of the cluster, its locks
 // and its values. ValueLedger judges the values that are not live.
-class MistakeTrial {
+class MistakeTrial : public Workload {
  public:
   enum class Mistake : uint8_t {
     kNewcomer,         // a replacement was started alone, and perhaps used
@@ -41,13 +41,10 @@ class MistakeTrial {
   };
   // The parts of the run, which outlive the trial.
   struct Context {
-    World& world;
-    Judge& judge;
+    Simulation& simulation;
     ValueLedger& ledger;
     Operator& runbooks;
-    std::function<void(absl::Duration)> wait;
-    // Starts all machines, and demands that they become one working cluster.
-    std::function<void()> converge;
+    Progress& progress;
   };
 
   static Options Draw(Chance& chance);
@@ -56,7 +53,7 @@ class MistakeTrial {
   MistakeTrial(Options options, ChoiceSource* choices, Context context);
 
   // Complains to the judge.
-  void Run();
+  void Start(Simulation& simulation) override;
 
  private:
   void Make(Mistake mistake);
@@ -78,9 +75,6 @@ class MistakeTrial {
   // Held for the rest of the trial, with or without that member.
   FencingToken TakeLock(HostId host, const std::string& key);
 
-  bool Await(const std::string& what, absl::FunctionRef<bool()> is_so);
-  void Demand(bool is_so, const std::string& complaint);
-  bool has_failed() const { return !run_.judge.violations().empty(); }
   ClusterId FindCluster() const;
   std::vector<HostId> ShuffledHosts();
   // A machine without which the cluster keeps its quorum.
@@ -89,6 +83,7 @@ class MistakeTrial {
   const Options options_;
   Chance chance_;
   Context run_;
+  Simulation& simulation_;
   World& world_;
   std::vector<std::string> live_;  // keys that the cluster must have
 };

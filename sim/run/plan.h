@@ -2,18 +2,23 @@
 #define SIM_RUN_PLAN_H_
 
 #include <cstdint>
-#include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/types/options.h"
 #include "sim/agents/client_world.h"
 #include "sim/agents/random_users.h"
 #include "sim/calm/calm_trial.h"
-#include "sim/clients/workload.h"
-#include "sim/judge/judge.h"
+#include "sim/clients/lock_workload.h"
+#include "sim/faults/nemesis.h"
+#include "sim/jobs/job_trial.h"
+#include "sim/judge/evidence.h"
+#include "sim/recovery/liveness_options.h"
+#include "sim/recovery/operator.h"
+#include "sim/run/disasters.h"
 #include "sim/run/mistakes.h"
-#include "sim/run/nemesis.h"
 #include "sim/run/wide_area.h"
 #include "sim/world/choices.h"
 #include "sim/world/host.h"
@@ -21,13 +26,10 @@
 
 namespace cachalot::sim {
 
-// See disasters.h.
-enum class Disaster : uint8_t {
-  kLostMachinesReturn,
-  kClonedDisks,
-  kRevertedDisks,
-  kMovedMachine,
-};
+// A script that takes the place of the random faults, or none.
+using Trial =
+    std::variant<std::monostate, WideAreaTrial::Options, MistakeTrial::Options,
+                 CalmWorld, JobTrial::Options, Disaster>;
 
 // All options of a run, drawn at random. Whole families of faults are left out
 // at random, because a fault that is always present hides the bugs that need
@@ -41,48 +43,16 @@ struct Plan {
   WorkloadOptions workload;
   ClientWorldOptions agents;
   UserOptions users;
-  bool has_drill = false;  // in the healed world
+  OperatorOptions operations;
+  LivenessOptions liveness;
   JudgeOptions judge;
-  // The founder founds a cluster each time it starts and finds none. So there
-  // may be several clusters, which merge when they meet.
-  bool founds_again = false;
+  Trial trial;
   absl::Duration quiet;  // time before the first fault
   absl::Duration harm;   // time with faults
-  // A small world whose machines leave and come back but never crash: if a
-  // cluster is lost, leaving lost it.
-  bool only_leaves = false;
-  // If all machines lose their logs at once, they found another cluster: they
-  // remember the last one, and some are founders each time they start.
-  bool survives_power_failures = false;
-  // Once no cluster can go on, an administrator has a survivor found another
-  // (engine/birth/README.md, B13).
-  bool recovers = false;
-  // That administrator also saves and restores backups, starts with empty
-  // directories, raises the tokens and ends quarantines.
-  bool rebuilds = false;
-  bool has_jobs = false;       // there is a JobClient
-  bool stores_values = false;  // the ValueLedger does, during the faults
-  // The healed world must keep locks for longer than a session lasts.
-  bool stays_calm = false;
-  // Most founders do so without an order (B14). Voters that were cut off may go
-  // on meanwhile, so clusters are judged apart.
-  bool recovers_by_itself = false;
   // After the world is healed, every machine must get a lock within this time.
   absl::Duration recovery = absl::Seconds(90);
-  // Then this machine, if any, is killed for good, provided that the others
-  // keep a majority. They must make progress and remove it within `recovery`.
-  std::optional<HostId> victim;
-  // At the end machines leave, one or several at a time, and the others must
-  // make progress each time; finally the last ones leave together.
-  bool ends_by_leaving = false;
   // Between machines of different zones, until the world is healed.
   absl::Duration zone_round_trip;
-  // It takes the place of the faults. All options are then the default ones.
-  std::optional<WideAreaTrial::Options> trial;
-  std::optional<MistakeTrial::Options> mistakes;  // in place of the faults, too
-  std::optional<CalmWorld> calm;                  // the same
-  bool has_job_trial = false;                     // the same
-  std::optional<Disaster> disaster;  // in place of the faults and the clients
 
   static Plan Draw(ChoiceSource* choices);
   static Plan ForTrial(const WideAreaTrial::Options& trial);
@@ -93,6 +63,32 @@ struct Plan {
   static Plan ForDisaster(ChoiceSource* choices, Disaster disaster);
   // The plan in one line, for a person.
   std::string Describe() const;
+
+  // The founder founds a cluster each time it starts and finds none. So there
+  // may be several clusters, which merge when they meet.
+  bool founds_again() const { return hosts[0].node.is_own_seed; }
+  // A small world whose machines leave and come back but never crash: if a
+  // cluster is lost, leaving lost it.
+  bool only_leaves() const { return nemesis.leaves_freely; }
+  // If all machines lose their logs at once, they found another cluster: they
+  // remember the last one, and some are founders each time they start.
+  bool survives_power_failures() const {
+    return std::holds_alternative<std::monostate>(trial) &&
+           hosts[0].keeps_memory &&
+           (founds_again() || !hosts[0].node.founders.empty());
+  }
+  // Most founders replace a lost cluster without an order
+  // (engine/birth/README.md, B14). Voters that were cut off may go on
+  // meanwhile, so clusters are judged apart.
+  bool recovers_by_itself() const {
+    return hosts[0].node.on_majority_loss == OnMajorityLoss::kRecover;
+  }
+  // Keys and values that stay would fill a small lock table for good.
+  bool has_large_table() const {
+    return hosts[0].node.consensus.portions.lock_bytes == Portions().lock_bytes;
+  }
+  // All machines run this release, with all its features.
+  bool is_current() const;
 };
 
 }  // namespace cachalot::sim

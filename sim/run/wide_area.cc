@@ -83,12 +83,8 @@ std::vector<HostOptions> WideAreaTrial::MakeHosts(const Options& options) {
   return hosts;
 }
 
-WideAreaTrial::WideAreaTrial(const Options& options, World* world, Judge* judge,
-                             std::function<void(absl::Duration)> wait)
-    : options_(options),
-      world_(*world),
-      judge_(*judge),
-      wait_(std::move(wait)) {
+WideAreaTrial::WideAreaTrial(const Options& options, Simulation* simulation)
+    : options_(options), simulation_(*simulation), world_(simulation->world()) {
   SetRoundTrips(AllHosts(), Milliseconds(2));
   if (options_.kind == Kind::kLeaderZone) PlaceApart(world_, options_.delay);
   if (!options_.is_variant) return;
@@ -97,11 +93,12 @@ WideAreaTrial::WideAreaTrial(const Options& options, World* world, Judge* judge,
   if (options_.kind == Kind::kSlowDisks) SetSaveTimes(options_.delay);
 }
 
-void WideAreaTrial::Run() {
+void WideAreaTrial::Start(Simulation& /*simulation*/) {
+  simulation_.set_subject("a wide-area trial");
   AwaitService(options_.kind == Kind::kSlowDisks
                    ? Seconds(20) + 30 * options_.delay
                    : Seconds(30));
-  if (!judge_.violations().empty()) return;
+  if (simulation_.has_failed()) return;
   switch (options_.kind) {
     case Kind::kDistance:
       return RunDistance();
@@ -177,14 +174,14 @@ void WideAreaTrial::RunZoneLoss() {
   for (const std::string zone : kTrialZones) {
     CutOff({});
     AwaitService(Seconds(30));
-    if (!judge_.violations().empty()) return;
+    if (simulation_.has_failed()) return;
     const Survival survival = world_.node(FindLeader())->FindSurvival();
     if (survival.zones.size() != kTrialZones.size())
-      Complain(FindLeader(), "does not know all zones");
+      simulation_.Complain("does not know all zones", FindLeader());
     for (const Survival::Zone& each : survival.zones) {
       if (!each.is_loss_tolerated)
-        Complain(FindLeader(),
-                 "does not tolerate the loss of zone " + each.name);
+        simulation_.Complain("does not tolerate the loss of zone " + each.name,
+                             FindLeader());
     }
     CutOff(HostsIn(zone));
     Demand("without zone " + zone, Seconds(8),
@@ -200,7 +197,8 @@ void WideAreaTrial::RunCutLink() {
   const auto demand_relay = [&](bool is_wanted) {
     const bool is_relayed = !world_.node(member)->Diagnose().relay.empty();
     if (is_relayed != is_wanted)
-      Complain(member, is_relayed ? "reports a relay" : "reports no relay");
+      simulation_.Complain(is_relayed ? "reports a relay" : "reports no relay",
+                           member);
   };
   world_.network().Cut(HostAddress(member), HostAddress(leader));
   if (!options_.is_variant)
@@ -239,7 +237,8 @@ void WideAreaTrial::RunSlowLeader() {
   // for the second. Slow links involve no chance.
   if (options_.kind == Kind::kSlowLeader && FindLeader() == slow)
     demand_service();
-  if (FindLeader() == slow) Complain(slow, "is slow and still leads");
+  if (FindLeader() == slow)
+    simulation_.Complain("is slow and still leads", slow);
   Demand("after the leader has yielded", kCalmMinute,
          {.gap_max = Milliseconds(400) + 4 * options_.delay});
   world_.SpeedUp(slow);
@@ -250,12 +249,12 @@ void WideAreaTrial::RunLeaderZone() {
   const auto describe = [&] {
     return zone.contains(FindLeader()) ? "" : "the leader is outside its zone";
   };
-  Await(kAdaptation, describe);
+  ProbeUntil(kAdaptation, describe);
   CutOff(zone);
   Demand("without the leader zone", kAdaptation,
          {.gap_max = Milliseconds(1200) + 12 * options_.delay, .terms_max = 2});
   CutOff({});
-  Await(Seconds(30), describe);
+  ProbeUntil(Seconds(30), describe);
   AwaitService(Seconds(30));
   Demand("in a calm minute", kCalmMinute,
          {.gap_max = Milliseconds(400) + 3 * options_.delay});
@@ -265,23 +264,19 @@ void WideAreaTrial::RunLeaderZone() {
 
 void WideAreaTrial::Wait(absl::Duration time) {
   const RealInstant end = world_.now() + time;
-  while (world_.now() < end && judge_.violations().empty()) {
+  while (world_.now() < end && !simulation_.has_failed()) {
     probes_.Advance(world_);
-    wait_(Probes::Interval());
+    simulation_.Wait(Probes::Interval());
   }
 }
 
-void WideAreaTrial::Await(absl::Duration time,
-                          absl::FunctionRef<std::string()> describe) {
-  const RealInstant end = world_.now() + time;
-  while (judge_.violations().empty()) {
-    const std::string wrong = describe();
-    if (wrong.empty()) return;
-    if (world_.now() >= end)
-      Complain(HostId(1),
-               absl::StrCat("after ", absl::FormatDuration(time), ", ", wrong));
-    Wait(Probes::Interval());
-  }
+void WideAreaTrial::ProbeUntil(absl::Duration time,
+                               absl::FunctionRef<std::string()> describe) {
+  simulation_.AwaitNone("the cluster settles", {time, Probes::Interval()}, [&] {
+    std::string wrong = describe();
+    if (!wrong.empty()) probes_.Advance(world_);
+    return wrong;
+  });
 }
 
 // Until each machine is served and, if none is cut off, the votes are placed
@@ -289,7 +284,7 @@ void WideAreaTrial::Await(absl::Duration time,
 void WideAreaTrial::AwaitService(absl::Duration time) {
   Wait(Probes::Interval());
   probes_.Reset(world_);
-  Await(time, [this]() -> std::string {
+  ProbeUntil(time, [this]() -> std::string {
     for (const HostId host : world_.hosts()) {
       if (cut_off_.contains(host)) continue;
       if (probes_.Find(world_, host).grants == 0)
@@ -303,36 +298,33 @@ void WideAreaTrial::AwaitService(absl::Duration time) {
     const Survival survival = leader.FindSurvival();
     if (survival.alive_count() < survival.voters.size())
       return "a voter does not answer";
-    return FindMisplacedVote(world_,
-                             judge_.configuration(leader.identity().cluster));
+    return FindMisplacedVote(
+        world_, simulation_.judge().configuration(leader.identity().cluster));
   });
 }
 
 void WideAreaTrial::Demand(absl::string_view when, absl::Duration time,
                            const Demands& demands) {
-  if (!judge_.violations().empty()) return;
+  if (simulation_.has_failed()) return;
   const uint64_t term = FindTerm();
   probes_.Reset(world_);
   Wait(time);
   if (const uint64_t terms = FindTerm() - term; terms > demands.terms_max) {
-    Complain(FindLeader(), absl::StrCat(terms, " terms began ", when));
+    simulation_.Complain(absl::StrCat(terms, " terms began ", when),
+                         FindLeader());
   }
   for (const HostId host : world_.hosts()) {
     if (cut_off_.contains(host)) continue;
     const Probes::Service service = probes_.Find(world_, host);
     if (service.longest_gap > demands.gap_max || service.grants == 0) {
-      Complain(host, absl::StrCat("no grant for ",
-                                  absl::FormatDuration(service.longest_gap),
-                                  " ", when));
+      simulation_.Complain(
+          absl::StrCat("no grant for ",
+                       absl::FormatDuration(service.longest_gap), " ", when),
+          host);
     }
     if (service.has_lost_job && demands.keeps_jobs)
-      Complain(host, absl::StrCat("a job lost its lock ", when));
+      simulation_.Complain(absl::StrCat("a job lost its lock ", when), host);
   }
-}
-
-void WideAreaTrial::Complain(HostId host, std::string sentence) {
-  if (judge_.violations().empty())
-    judge_.Complain(world_, host, std::move(sentence));
 }
 
 // --- The world --------------------------------------------------------------

@@ -2,7 +2,6 @@
 #define SIM_RUN_WIDE_AREA_H_
 
 #include <cstdint>
-#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -10,7 +9,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "sim/clients/probes.h"
-#include "sim/judge/judge.h"
+#include "sim/clients/simulation.h"
+#include "sim/clients/workload.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
 
@@ -21,7 +21,7 @@ void PlaceApart(World& world, absl::Duration round_trip);
 
 // Puts durable agents with the default options through one gray failure, and
 // demands placement, progress, and that there is no needless election.
-class WideAreaTrial {
+class WideAreaTrial : public Workload {
  public:
   enum class Kind : uint8_t {
     kDistance,    // `delay` is the round trip everywhere; then the leader fails
@@ -48,13 +48,14 @@ class WideAreaTrial {
   static Options Draw(Chance& chance);
   static std::vector<HostOptions> MakeHosts(const Options& options);
 
-  // To be made before the machines start. `wait` runs the world for a while.
-  WideAreaTrial(const Options& options, World* world, Judge* judge,
-                std::function<void(absl::Duration)> wait);
+  // To be made before the machines start. `simulation` outlives the trial.
+  WideAreaTrial(const Options& options, Simulation* simulation);
 
   // Complains to the judge, and leaves no fault behind.
-  void Run();
-  void Hear(const Notice& notice) { probes_.Hear(world_, notice); }
+  void Start(Simulation& simulation) override;
+  void Hear(World& world, const Notice& notice) override {
+    probes_.Hear(world, notice);
+  }
 
  private:
   struct Demands {
@@ -71,14 +72,15 @@ class WideAreaTrial {
   void RunSlowLeader();
   void RunLeaderZone();
 
+  // The probes run during these waits.
   void Wait(absl::Duration time);
   // `describe` says what is still wrong, or nothing.
-  void Await(absl::Duration time, absl::FunctionRef<std::string()> describe);
+  void ProbeUntil(absl::Duration time,
+                  absl::FunctionRef<std::string()> describe);
   void AwaitService(absl::Duration time);
   // Of the machines that are not cut off, for the next `time`.
   void Demand(absl::string_view when, absl::Duration time,
               const Demands& demands);
-  void Complain(HostId host, std::string sentence);
 
   void SetRoundTrips(const std::set<HostId>& hosts, absl::Duration trip);
   void SetSaveTimes(absl::Duration time);
@@ -90,9 +92,8 @@ class WideAreaTrial {
   uint64_t FindTerm() const;
 
   const Options options_;
+  Simulation& simulation_;
   World& world_;
-  Judge& judge_;
-  std::function<void(absl::Duration)> wait_;
   Probes probes_;
   std::set<HostId> cut_off_;
 };

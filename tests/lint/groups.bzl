@@ -37,9 +37,11 @@ TIDY_GROUPS = {
         "//sim/calm:calm",
         "//sim/checkers:checkers",
         "//sim/clients:clients",
+        "//sim/faults:faults",
         "//sim/jobs:jobs",
         "//sim/judge:judge",
         "//sim/model:model",
+        "//sim/recovery:recovery",
         "//sim/run:run",
     ],
     "tools": [

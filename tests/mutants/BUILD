@@ -813,7 +813,7 @@ mutants(
             "//engine/core:upgrade.cc": ["upgrade_finalized_at_once"],
         },
         "//tests/sim/run:runner_test": {
-            "//sim/run:nemesis.cc": ["partition_with_one_side"],
+            "//sim/faults:link_faults.cc": ["partition_with_one_side"],
             "//sim/world:world.cc": ["pause_that_lets_the_process_run"],
         },
         "//tests/sim/world:clock_test": {

@@ -22,6 +22,7 @@ cc_binary(
     deps = ABSEIL + [
         "//engine/base",
         "//engine/types",
+        "//sim/faults",
         "//sim/report",
         "//sim/report:record",
         "//sim/report/page",

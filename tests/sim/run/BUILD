@@ -8,6 +8,7 @@ room_tests(
     deps = [
         "//sim/calm",
         "//sim/checkers",
+        "//sim/faults",
         "//sim/judge",
         "//sim/model",
         "//sim/run",

@@ -51,7 +51,7 @@ TEST(AmbushTest, AFaultStrikesAJointConfiguration) {
     int count = 0;
   } strikes;
   const auto only_ambush = [](Plan& plan) {
-    plan.calm.reset();
+    plan.trial = {};
     plan.quiet = absl::Milliseconds(2500);
     plan.harm = absl::Seconds(2);
     plan.nemesis.weights[static_cast<size_t>(Fault::kPause)] = 1;

@@ -23,7 +23,7 @@ TEST(JobTrialTest, TheSchedulerMeetsItsBounds) {
 
 TEST(JobTrialTest, ALateRunIsCaught) {
   EXPECT_THAT(RunJobTrial(1, absl::Milliseconds(200)),
-              testing::HasSubstr("in a job trial"));
+              testing::HasSubstr("a job trial expects"));
 }
 
 }  // namespace

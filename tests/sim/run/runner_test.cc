@@ -11,8 +11,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
+#include "sim/faults/nemesis.h"
 #include "sim/judge/judge.h"
-#include "sim/run/nemesis.h"
 #include "sim/run/plan.h"
 #include "sim/world/choices.h"
 #include "sim/world/clock.h"
@@ -110,7 +110,7 @@ TEST(SeedsTest, ASecondFoundingIsCaught) {
   bool is_caught = false;
   for (uint64_t seed = 1; seed <= 400 && !is_caught; ++seed) {
     SeededRun run(seed, absl::Seconds(20));
-    if (!run.plan.founds_again || run.plan.hosts[0].keeps_disk) continue;
+    if (!run.plan.founds_again() || run.plan.hosts[0].keeps_disk) continue;
     for (HostOptions& host : run.plan.hosts) host.keeps_memory = false;
     run.plan.nemesis.weights[static_cast<size_t>(Fault::kCrash)] = 10;
     run.plan.judge.one_birth = true;
@@ -126,7 +126,7 @@ bool MayInject(const Plan& plan, Fault fault) {
   using enum Fault;
   if (fault == kRestore || fault == kEmptyStart || fault == kRaisedTokens ||
       fault == kEndedQuarantine)
-    return plan.rebuilds;
+    return plan.operations.rebuilds;
   if (fault == kRollback || fault == kClone)
     return plan.nemesis.backups != Rate::Never();
   if (fault == kPowerFailure || fault == kMove)
@@ -181,10 +181,10 @@ TEST(SeedsTest, PartitionedVotersStayOrEndTheCluster) {
   uint64_t ended = 0;
   for (uint64_t seed = 1; seed <= 800 && (refused == 0 || ended == 0); ++seed) {
     SeededRun run(seed, absl::Seconds(15));
-    if (!run.plan.only_leaves) continue;
+    if (!run.plan.only_leaves()) continue;
     for (HostOptions& host : run.plan.hosts)
       host.node.lease.leave_timeout = absl::Milliseconds(100);
-    run.plan.ends_by_leaving = false;
+    run.plan.liveness.ends_by_leaving = false;
     run.plan.nemesis.weights[static_cast<size_t>(Fault::kPartition)] = 30;
     run.plan.nemesis.fault_interval = absl::Milliseconds(200);
     const RunResult result = RunPlan(run.plan, &run.choices);
@@ -249,7 +249,7 @@ TEST(SeedsTest, ClientsOfAgentsMoveTheirGrants) {
 TEST(SeedsTest, AgentsOfTheFormerReleaseServeClients) {
   ChoiceSource choices(1);
   Plan plan = Plan::ForCalmTrial(&choices);
-  plan.calm.reset();
+  plan.trial = {};
   plan.quiet = absl::Seconds(5);
   plan.users.applications = {{.agents = {HostId(1)}}};
   for (HostOptions& host : plan.hosts) {
@@ -311,7 +311,7 @@ TEST(SeedsTest, InjectedRatesMatchTheConfiguredOnes) {
     run.plan.nemesis.weights[static_cast<size_t>(Fault::kPause)] = 1;
     run.plan.nemesis.fault_interval = absl::Milliseconds(500);
     // These would prolong the healed world.
-    run.plan.stays_calm = run.plan.rebuilds = false;
+    run.plan.liveness.stays_calm = run.plan.operations.rebuilds = false;
     run.plan.agents.has_agents = false;
     run.plan.users = {};
     run.plan.nemesis.disaster.reset();
@@ -344,7 +344,7 @@ TEST(SeedsTest, PartitionsHaveSides) {
     run.plan.nemesis.weights[static_cast<size_t>(Fault::kPartition)] = 1;
     run.plan.nemesis.fault_interval = absl::Milliseconds(500);
     // These would prolong the healed world.
-    run.plan.stays_calm = run.plan.rebuilds = false;
+    run.plan.liveness.stays_calm = run.plan.operations.rebuilds = false;
     run.plan.agents.has_agents = false;
     run.plan.users = {};
     run.plan.nemesis.disaster.reset();

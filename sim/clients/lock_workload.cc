@@ -1,4 +1,4 @@
-#include "sim/clients/workload.h"
+#include "sim/clients/lock_workload.h"
 
 #include <algorithm>
 #include <iterator>
@@ -55,7 +55,7 @@ FencingToken TokenOf(const Operation& operation, const std::string& key,
 
 // --- Processes ---------------------------------------------------------------
 
-void Workload::Started(const World& world, HostId host) {
+void LockWorkload::Started(const World& world, HostId host) {
   resources_.Started(host);
   const uint64_t process = resources_.process(host);
   seen_[host] = Seen();
@@ -71,8 +71,8 @@ void Workload::Started(const World& world, HostId host) {
   PlanSlot(host, world.now());
 }
 
-void Workload::Stepped(const World& world, HostId host, const Event&,
-                       const Actions& actions) {
+void LockWorkload::Stepped(const World& world, HostId host, const Event&,
+                           const Actions& actions) {
   const Node& node = *world.node(host);
   Seen& seen = seen_[host];
   if (seen.cluster != node.identity().cluster) {
@@ -93,7 +93,7 @@ void Workload::Stepped(const World& world, HostId host, const Event&,
 
 // The cluster must not expire a dead client's lock before its belief would have
 // ended.
-void Workload::Stopping(const World&, HostId host) {
+void LockWorkload::Stopping(const World&, HostId host) {
   ForEachClient(host, [this](const ClientKey&, Client& client) {
     for (const Held& held : client.held) {
       RecordLoss(client, held, held.believes_until, RealInstant::Never(),
@@ -108,7 +108,7 @@ void Workload::Stopping(const World&, HostId host) {
   }
 }
 
-std::vector<FencingToken> Workload::Client::Tokens() const {
+std::vector<FencingToken> LockWorkload::Client::Tokens() const {
   std::vector<FencingToken> tokens;
   for (const Held& lock : held) tokens.push_back(lock.token);
   std::sort(tokens.begin(), tokens.end());
@@ -116,7 +116,7 @@ std::vector<FencingToken> Workload::Client::Tokens() const {
 }
 
 template <typename Visitor>
-void Workload::ForEachClient(HostId host, Visitor visit) {
+void LockWorkload::ForEachClient(HostId host, Visitor visit) {
   const auto begin = clients_.lower_bound({host, 0});
   const auto end = clients_.lower_bound({host.Next(), 0});
   for (auto it = begin; it != end; ++it) visit(it->first, it->second);
@@ -124,11 +124,11 @@ void Workload::ForEachClient(HostId host, Visitor visit) {
 
 // --- What clients do ---------------------------------------------------------
 
-RealInstant Workload::NextDue() const {
+RealInstant LockWorkload::NextDue() const {
   return std::min(agenda_.NextDue(), resources_.NextDue());
 }
 
-void Workload::RunNext(World& world) {
+void LockWorkload::RunNext(World& world) {
   if (resources_.NextDue() < agenda_.NextDue()) {
     RunResource(world);
   } else {
@@ -138,7 +138,7 @@ void Workload::RunNext(World& world) {
 }
 
 // All clients of a machine share its slots.
-void Workload::Handle(World& world, const Slot& slot) {
+void LockWorkload::Handle(World& world, const Slot& slot) {
   if (IsGone(slot.host, slot.process)) return;
   PlanSlot(slot.host, world.now());
   if (world.IsPaused(slot.host)) return;
@@ -152,14 +152,14 @@ void Workload::Handle(World& world, const Slot& slot) {
   });
 }
 
-void Workload::Handle(World& world, const Write& write) {
+void LockWorkload::Handle(World& world, const Write& write) {
   const auto [host, process] = write.process;
   if (!IsGone(host, process) && !world.IsPaused(host))
     world.Submit(host, write.request);
 }
 
 // Whether the client acts in this slot, if it can.
-bool Workload::Decides(Client& client) {
+bool LockWorkload::Decides(Client& client) {
   switch (client.state) {
     case State::kIdle:
       return !is_stopped_ && client.chance.Happens(OncePer(options_.think));
@@ -173,18 +173,18 @@ bool Workload::Decides(Client& client) {
   return false;
 }
 
-void Workload::PlanSlot(HostId host, RealInstant now) {
+void LockWorkload::PlanSlot(HostId host, RealInstant now) {
   const int64_t next = (now.nanoseconds() / SlotNanoseconds() + 1);
   agenda_.Add(RealInstant::FromNanoseconds(next * SlotNanoseconds()),
               Slot{host, resources_.process(host)});
 }
 
-bool Workload::IsGone(HostId host, uint64_t process) const {
+bool LockWorkload::IsGone(HostId host, uint64_t process) const {
   return resources_.process(host) != process ||
          !clients_.contains(ClientKey(host, 0));
 }
 
-void Workload::Handle(World& world, const Due& due) {
+void LockWorkload::Handle(World& world, const Due& due) {
   const auto [host, number] = due.client;
   if (IsGone(host, due.process)) return;
   Client& client = clients_.at(due.client);
@@ -208,8 +208,8 @@ void Workload::Handle(World& world, const Due& due) {
   }
 }
 
-void Workload::BeginOperation(World& world, const ClientKey& key,
-                              Client& client) {
+void LockWorkload::BeginOperation(World& world, const ClientKey& key,
+                                  Client& client) {
   if (is_stopped_) return;
   if (client.chance.Happens(options_.lists)) {
     LookUp(world, key, client);
@@ -218,7 +218,7 @@ void Workload::BeginOperation(World& world, const ClientKey& key,
   }
 }
 
-void Workload::LookUp(World& world, const ClientKey& key, Client& client) {
+void LockWorkload::LookUp(World& world, const ClientKey& key, Client& client) {
   client.key = DrawKey(client);
   if (UsesRarity(client)) {
     world.Submit(key.first, ListWaitersRequest{.key = client.key});
@@ -237,7 +237,7 @@ void Workload::LookUp(World& world, const ClientKey& key, Client& client) {
   Ask(world, key, client, {.kind = OperationKind::kList}, std::move(request));
 }
 
-void Workload::Acquire(World& world, const ClientKey& key, Client& client) {
+void LockWorkload::Acquire(World& world, const ClientKey& key, Client& client) {
   AcquireRequest request;
   client.key = DrawKey(client);
   request.key = client.key;
@@ -265,21 +265,21 @@ void Workload::Acquire(World& world, const ClientKey& key, Client& client) {
   }
 }
 
-std::string Workload::DrawKey(Client& client) const {
+std::string LockWorkload::DrawKey(Client& client) const {
   return absl::StrCat("key-", client.chance.Below(options_.keys));
 }
 
-bool Workload::UsesExtra(Client& client) const {
+bool LockWorkload::UsesExtra(Client& client) const {
   return !is_stopped_ && options_.extras != Rate::Never() &&
          client.chance.Happens(options_.extras);
 }
 
-bool Workload::UsesRarity(Client& client) const {
+bool LockWorkload::UsesRarity(Client& client) const {
   return options_.rarities != Rate::Never() &&
          client.chance.Happens(options_.rarities);
 }
 
-void Workload::DrawExtras(Client& client, AcquireRequest& request) {
+void LockWorkload::DrawExtras(Client& client, AcquireRequest& request) {
   request.is_cached =
       request.demand.IsPlain() && request.holding.empty() && UsesExtra(client);
   if (request.is_cached) return;
@@ -298,7 +298,7 @@ void Workload::DrawExtras(Client& client, AcquireRequest& request) {
 }
 
 // The judge checks the answers (sim/checkers/lock_stories.h).
-void Workload::Watch(World& world, HostId host, Client& client) {
+void LockWorkload::Watch(World& world, HostId host, Client& client) {
   WatchRequest& watch = client.watch;
   if (watch.key.empty() || client.chance.Happens(Rate::Percent(20))) {
     const std::string key = DrawKey(client);
@@ -314,7 +314,7 @@ void Workload::Watch(World& world, HostId host, Client& client) {
 
 // A history has one key for each operation. To the other locks of a request its
 // client is one who asked and was never answered.
-void Workload::RecordOtherKeys(const Client& client, ClusterId cluster) {
+void LockWorkload::RecordOtherKeys(const Client& client, ClusterId cluster) {
   for (const KeyDemand& other : client.also) {
     Operation asked = history_[client.operation];
     asked.key = LockName(other.key, cluster);
@@ -323,7 +323,7 @@ void Workload::RecordOtherKeys(const Client& client, ClusterId cluster) {
   }
 }
 
-Demand Workload::DrawDemand(Chance& chance, const std::string& key) const {
+Demand LockWorkload::DrawDemand(Chance& chance, const std::string& key) const {
   if (options_.shares == Rate::Never()) return {};
   const bool has_permits = key == absl::StrCat("key-", options_.keys - 1);
   if (has_permits) {
@@ -340,8 +340,8 @@ Demand Workload::DrawDemand(Chance& chance, const std::string& key) const {
 }
 
 // The next operation of a client that holds a lock.
-void Workload::RenewOrRelease(World& world, const ClientKey& key,
-                              Client& client) {
+void LockWorkload::RenewOrRelease(World& world, const ClientKey& key,
+                                  Client& client) {
   if (!is_stopped_ && options_.shares != Rate::Never()) {
     if (client.held.size() < 3 &&
         client.chance.Happens(options_.asks_for_more)) {
@@ -388,8 +388,8 @@ void Workload::RenewOrRelease(World& world, const ClientKey& key,
   client.state = State::kReleasing;
 }
 
-void Workload::Withdraw(World& world, const ClientKey& key,
-                        const Client& client) {
+void LockWorkload::Withdraw(World& world, const ClientKey& key,
+                            const Client& client) {
   world.Withdraw(key.first, client.request);
   history_.push_back(Operation{.client = client.name,
                                .kind = OperationKind::kWithdraw,
@@ -399,8 +399,8 @@ void Workload::Withdraw(World& world, const ClientKey& key,
                                .outcome = Outcome::kOk});
 }
 
-void Workload::Ask(World& world, const ClientKey& key, Client& client,
-                   Operation operation, Request request) {
+void LockWorkload::Ask(World& world, const ClientKey& key, Client& client,
+                       Operation operation, Request request) {
   client.state = State::kAsking;
   client.request = world.Submit(key.first, std::move(request));
   open_[client.request] = key;
@@ -415,13 +415,13 @@ void Workload::Ask(World& world, const ClientKey& key, Client& client,
 
 // --- Clients outside the nodes -----------------------------------------------
 
-KeyDemand Workload::DrawKeyDemand(Chance& chance) const {
+KeyDemand LockWorkload::DrawKeyDemand(Chance& chance) const {
   const std::string key = absl::StrCat("key-", chance.Below(options_.keys));
   return {key, DrawDemand(chance, key)};
 }
 
-void Workload::NoteOutsideAcquire(RealInstant now,
-                                  const AcquireRequest& request) {
+void LockWorkload::NoteOutsideAcquire(RealInstant now,
+                                      const AcquireRequest& request) {
   std::vector<KeyDemand> keys = request.also;
   keys.push_back({request.key, request.demand});
   for (const KeyDemand& wanted : keys) {
@@ -442,14 +442,14 @@ void Workload::NoteOutsideAcquire(RealInstant now,
   }
 }
 
-void Workload::RecordOutside(ClusterId cluster, Operation operation) {
+void LockWorkload::RecordOutside(ClusterId cluster, Operation operation) {
   operation.key = LockName(operation.key, cluster);
   history_.push_back(std::move(operation));
 }
 
 // --- What they are told ------------------------------------------------------
 
-void Workload::Hear(const World& world, HostId host, const Action& action) {
+void LockWorkload::Hear(const World& world, HostId host, const Action& action) {
   if (const auto* answer = std::get_if<AnswerRequest>(&action)) {
     HearAnswer(world, *answer);
     ForEachClient(host, [answer](const ClientKey&, Client& client) {
@@ -464,7 +464,7 @@ void Workload::Hear(const World& world, HostId host, const Action& action) {
   }
 }
 
-void Workload::HearAnswer(const World& world, const AnswerRequest& answer) {
+void LockWorkload::HearAnswer(const World& world, const AnswerRequest& answer) {
   const auto found = open_.find(answer.request);
   if (found == open_.end()) return;
   const ClientKey key = found->second;
@@ -497,7 +497,8 @@ void Workload::HearAnswer(const World& world, const AnswerRequest& answer) {
 }
 
 // After a grant, or after any answer to a renewal.
-void Workload::Hold(const World& world, const ClientKey& key, Client& client) {
+void LockWorkload::Hold(const World& world, const ClientKey& key,
+                        Client& client) {
   const Operation& operation = history_[client.operation];
   if (operation.Grants()) {
     const bool has_used = std::any_of(
@@ -528,8 +529,8 @@ void Workload::Hold(const World& world, const ClientKey& key, Client& client) {
   }
 }
 
-void Workload::HearLoss(const World& world, HostId host,
-                        const NotifyHolder& notice) {
+void LockWorkload::HearLoss(const World& world, HostId host,
+                            const NotifyHolder& notice) {
   ForEachClient(host, [&](const ClientKey&, Client& client) {
     const auto held = std::find_if(
         client.held.begin(), client.held.end(),
@@ -551,9 +552,9 @@ void Workload::HearLoss(const World& world, HostId host,
   });
 }
 
-void Workload::RecordLoss(const Client& client, const Held& held,
-                          RealInstant called, RealInstant returned,
-                          LossReason reason) {
+void LockWorkload::RecordLoss(const Client& client, const Held& held,
+                              RealInstant called, RealInstant returned,
+                              LossReason reason) {
   history_.push_back(Operation{.client = client.name,
                                .kind = OperationKind::kLost,
                                .key = held.lock,
@@ -570,7 +571,7 @@ void Workload::RecordLoss(const Client& client, const Held& held,
 // any clock within the bound might have been the holder's. A belief that has
 // ended when the answer is told is ignored: it was valid when the node read its
 // clocks, and nobody saw when it ended.
-void Workload::NoteBelief(const World& world, HostId host, Held& held) {
+void LockWorkload::NoteBelief(const World& world, HostId host, Held& held) {
   const auto believed = world.node(host)->client().Find(held.token);
   if (!believed.has_value()) return;
   const RealInstant until =
@@ -580,7 +581,8 @@ void Workload::NoteBelief(const World& world, HostId host, Held& held) {
 
 // The node has moved to another cluster. An open acquire may have been granted
 // in the old one, and it is asked for again in the new one.
-void Workload::NoteCluster(HostId host, ClusterId before, ClusterId cluster) {
+void LockWorkload::NoteCluster(HostId host, ClusterId before,
+                               ClusterId cluster) {
   ForEachClient(host, [&](const ClientKey&, Client& client) {
     if (client.state != State::kAsking) return;
     const Operation open = history_[client.operation];
@@ -594,7 +596,7 @@ void Workload::NoteCluster(HostId host, ClusterId before, ClusterId cluster) {
   });
 }
 
-std::string Workload::LockName(const std::string& key, ClusterId cluster) {
+std::string LockWorkload::LockName(const std::string& key, ClusterId cluster) {
   if (cluster.IsNone()) return key;
   auto found = std::find(clusters_.begin(), clusters_.end(), cluster);
   if (found == clusters_.end()) {
@@ -606,20 +608,20 @@ std::string Workload::LockName(const std::string& key, ClusterId cluster) {
   return absl::StrCat(key, "@", found - clusters_.begin() + 1);
 }
 
-void Workload::RunResource(World& world) {
+void LockWorkload::RunResource(World& world) {
   const std::optional<Holder> refused = resources_.RunNext(world);
-  if (complaint_.has_value()) return;
-  complaint_ = resources_.damage();
-  if (!complaint_.has_value() && refused.has_value() &&
+  Complaint complaint = resources_.damage();
+  if (!complaint.has_value() && refused.has_value() &&
       options_.rules.leases_hold && Believes(world, *refused)) {
-    complaint_ =
+    complaint =
         absl::StrCat("a holder was refused: what ", refused->lock,
                      " protects turned away ", refused->client, " under ",
                      refused->token.ToString(), ", who believes in its lock");
   }
+  if (complaint.has_value()) judge_.Complain(world, HostId(1), *complaint);
 }
 
-bool Workload::Believes(const World& world, const Holder& holder) const {
+bool LockWorkload::Believes(const World& world, const Holder& holder) const {
   for (auto it = clients_.lower_bound({holder.host, 0});
        it != clients_.end() && it->first.first == holder.host; ++it) {
     const Client& client = it->second;
@@ -633,8 +635,7 @@ bool Workload::Believes(const World& world, const Holder& holder) const {
   return false;
 }
 
-Complaint Workload::Check() const {
-  if (complaint_.has_value()) return complaint_;
+Complaint LockWorkload::Check() const {
   Complaint complaint = resources_.CheckTotals();
   if (complaint.has_value()) return complaint;
   return CheckHistory(history_, options_.rules);

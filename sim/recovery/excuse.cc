@@ -1,4 +1,4 @@
-#include "sim/run/excuse.h"
+#include "sim/recovery/excuse.h"
 
 #include <vector>
 
@@ -9,8 +9,9 @@
 namespace cachalot::sim {
 namespace {
 
-std::string FindExcuseOf(const std::vector<Voter>& voters, const Plan& plan,
-                         const World& world, const Judge& judge) {
+std::string FindExcuseOf(const std::vector<Voter>& voters,
+                         bool survives_power_failures, const World& world,
+                         const Judge& judge) {
   std::vector<std::string> fates;
   bool has_lost_disk = false;
   for (const Voter& voter : voters) {
@@ -28,7 +29,7 @@ std::string FindExcuseOf(const std::vector<Voter>& voters, const Plan& plan,
       voters.size() - fates.size() >= MajorityOf(voters.size()))
     return "";
   // With their metadata, the voters prove the loss to the founders.
-  if (plan.survives_power_failures && !has_lost_disk) return "";
+  if (survives_power_failures && !has_lost_disk) return "";
   return absl::StrCat(has_lost_disk ? "disk faults" : "crashes",
                       " destroyed the quorum: of ", voters.size(), " voters, ",
                       absl::StrJoin(fates, ", "));
@@ -46,7 +47,7 @@ ClusterId FindLastCluster(const Judge& judge) {
   return last;
 }
 
-std::string FindExcuse(const Plan& plan, const World& world,
+std::string FindExcuse(bool survives_power_failures, const World& world,
                        const Judge& judge) {
   const ClusterId cluster = FindLastCluster(judge);
   if (cluster.IsNone()) return "";
@@ -59,7 +60,8 @@ std::string FindExcuse(const Plan& plan, const World& world,
   for (const Configuration& configuration : judge.FindBindingVoters(cluster)) {
     for (const auto* voters :
          {&configuration.voters, &configuration.outgoing}) {
-      std::string excuse = FindExcuseOf(*voters, plan, world, judge);
+      std::string excuse =
+          FindExcuseOf(*voters, survives_power_failures, world, judge);
       if (!excuse.empty()) return excuse;
     }
   }

@@ -1,42 +1,52 @@
-#ifndef SIM_RUN_OPERATOR_H_
-#define SIM_RUN_OPERATOR_H_
+#ifndef SIM_RECOVERY_OPERATOR_H_
+#define SIM_RECOVERY_OPERATOR_H_
 
 #include <cstdint>
-#include <functional>
 #include <set>
-#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "engine/types/backup.h"
 #include "sim/clients/job_client.h"
+#include "sim/clients/simulation.h"
+#include "sim/clients/workload.h"
 #include "sim/judge/judge.h"
-#include "sim/run/plan.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
 
+struct OperatorOptions {
+  // Once no cluster can go on, an administrator has a survivor found another
+  // (engine/birth/README.md, B13).
+  bool recovers = false;
+  // That administrator also saves and restores backups, starts with empty
+  // directories, raises the tokens and ends quarantines.
+  bool rebuilds = false;
+};
+
 // The simulated operator, who follows tools/docs/recovery.md and storage.md.
 // Nemesis gives the orders that concern single members.
-class Operator {
+class Operator : public Workload {
  public:
-  // Lets time pass without new faults.
-  using Wait = std::function<void(absl::Duration)>;
-
-  // All pointers must outlive the operator.
-  Operator(const Plan& plan, ChoiceSource* choices, World* world,
-           const Judge* judge, JobClient* jobs, Wait wait)
-      : plan_(plan),
+  // All pointers must outlive the operator. `has_outside_holders`: clients of
+  // agents hold locks, and do not stop with the machines.
+  Operator(OperatorOptions options, bool has_outside_holders,
+           ChoiceSource* choices, Simulation* simulation, JobClient* jobs)
+      : options_(options),
+        has_outside_holders_(has_outside_holders),
         choices_(choices),
-        world_(*world),
-        judge_(*judge),
-        jobs_(*jobs),
-        wait_(std::move(wait)) {}
+        simulation_(*simulation),
+        world_(simulation->world()),
+        judge_(simulation->judge()),
+        jobs_(*jobs) {}
 
-  // With Plan::rebuilds: does one of the things below, or nothing.
-  void ActAtRandom();
-  // With Plan::recovers: runs `cachalot recover` if no cluster can go on. One
+  void Tick(World& /*world*/) override {
+    OrderRecovery({});
+    ActAtRandom();
+  }
+
+  // With `recovers`: runs `cachalot recover` if no cluster can go on. One
   // machine is told, and no other until that one has a cluster, though it may
   // have crashed meanwhile. The machines in `gone` never start again.
   void OrderRecovery(const std::set<HostId>& gone);
@@ -70,16 +80,19 @@ class Operator {
     JobClient::Items items;
   };
 
+  // With `rebuilds`: gives one of the orders above, or none.
+  void ActAtRandom();
   Chance NextChance() { return {choices_, "operator", decisions_++}; }
   bool MayBeTold(HostId host) const;
   bool HasUnbornCluster(HostId host) const;
 
-  const Plan& plan_;
+  OperatorOptions options_;
+  bool has_outside_holders_;
   ChoiceSource* choices_;
+  Simulation& simulation_;
   World& world_;
   const Judge& judge_;
   JobClient& jobs_;
-  Wait wait_;
   uint64_t decisions_ = 0;
   std::vector<Saved> backups_;
   // At the last Rebuild().
@@ -89,4 +102,4 @@ class Operator {
 
 }  // namespace cachalot::sim
 
-#endif  // SIM_RUN_OPERATOR_H_
+#endif  // SIM_RECOVERY_OPERATOR_H_

@@ -1,4 +1,4 @@
-#include "sim/run/ambush.h"
+#include "sim/faults/ambush.h"
 
 #include <variant>
 

@@ -1,10 +1,9 @@
-#ifndef SIM_RUN_EXCUSE_H_
-#define SIM_RUN_EXCUSE_H_
+#ifndef SIM_RECOVERY_EXCUSE_H_
+#define SIM_RECOVERY_EXCUSE_H_
 
 #include <string>
 
 #include "sim/judge/judge.h"
-#include "sim/run/plan.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
@@ -15,7 +14,9 @@ namespace cachalot::sim {
 // voter that has left, or has given up its cluster, excuses nothing.
 //
 // The text is a reason, a colon, and the fate of each destroyed voter.
-std::string FindExcuse(const Plan& plan, const World& world,
+// `survives_power_failures`: the founders remember their cluster, and bootstrap
+// another one if all machines lose their logs.
+std::string FindExcuse(bool survives_power_failures, const World& world,
                        const Judge& judge);
 
 // The last cluster that has committed something; none if there is none.
@@ -23,4 +24,4 @@ ClusterId FindLastCluster(const Judge& judge);
 
 }  // namespace cachalot::sim
 
-#endif  // SIM_RUN_EXCUSE_H_
+#endif  // SIM_RECOVERY_EXCUSE_H_

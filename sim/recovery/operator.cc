@@ -1,4 +1,4 @@
-#include "sim/run/operator.h"
+#include "sim/recovery/operator.h"
 
 #include <vector>
 
@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/node/node.h"
-#include "sim/run/excuse.h"
+#include "sim/recovery/excuse.h"
 #include "sim/world/chance.h"
 
 namespace cachalot::sim {
@@ -17,7 +17,7 @@ namespace cachalot::sim {
 bool Operator::MayBeTold(HostId host) const {
   const Node* const node = world_.node(host);
   if (node == nullptr || node->memory().cluster.IsNone()) return false;
-  const bool has_founders = !plan_.hosts[0].node.founders.empty();
+  const bool has_founders = !world_.node_options(HostId(1)).founders.empty();
   if (has_founders && node->options().founders.empty()) return false;
   if (!has_founders && host != HostId(1)) {
     const Node* const founder = world_.node(HostId(1));
@@ -63,7 +63,7 @@ void Operator::ResolveSplits() {
 bool Operator::CanRecover() const {
   // An uncommitted change of voters can block a cluster that seems able to go
   // on.
-  if (!plan_.recovers || judge_.MayGoOn(world_)) return false;
+  if (!options_.recovers || judge_.MayGoOn(world_)) return false;
   for (const HostId host : world_.hosts()) {
     if (MayBeTold(host)) return true;
   }
@@ -98,7 +98,7 @@ bool Operator::HasEndedCluster() const {
 }
 
 void Operator::ActAtRandom() {
-  if (!plan_.rebuilds || !judge_.violations().empty()) return;
+  if (!options_.rebuilds || !judge_.violations().empty()) return;
   Chance chance = NextChance();
   const HostId host(1 + chance.Below(world_.host_count()));
   if (world_.node(host) == nullptr) return;
@@ -132,8 +132,9 @@ void Operator::Rebuild(bool restores) {
   replaced_ = FindLastCluster(judge_);
   grants_ = judge_.grants();
   // Empty directories have no quarantine, so the operator has to wait.
-  wait_(absl::Seconds(2) +
-        (restores ? absl::ZeroDuration() : plan_.hosts[0].node.validity_max));
+  simulation_.Wait(absl::Seconds(2) +
+                   (restores ? absl::ZeroDuration()
+                             : world_.node_options(HostId(1)).validity_max));
   Chance chance = NextChance();
   const Saved* saved =
       restores ? &backups_[chance.Below(backups_.size())] : nullptr;
@@ -159,7 +160,7 @@ void Operator::RaiseTokens(HostId host, absl::Duration ahead_of_clock) {
 // Rebuild() stops every holder but the clients of agents.
 void Operator::EndQuarantine(HostId host) {
   const Node& node = *world_.node(host);
-  if (plan_.agents.has_agents || judge_.grants() > grants_ ||
+  if (has_outside_holders_ || judge_.grants() > grants_ ||
       world_.IsPaused(host) ||
       node.client().quarantine_end() <= node.now().fast)
     return;
@@ -179,7 +180,7 @@ bool Operator::HasUnbornCluster(HostId host) const {
 }
 
 void Operator::OrderRecovery(const std::set<HostId>& gone) {
-  if (!plan_.recovers || !judge_.violations().empty()) return;
+  if (!options_.recovers || !judge_.violations().empty()) return;
   std::vector<HostId> able;
   for (const HostId host : world_.hosts()) {
     const Node* const node = world_.node(host);

@@ -1,7 +1,7 @@
-#ifndef SIM_RUN_AMBUSH_H_
-#define SIM_RUN_AMBUSH_H_
+#ifndef SIM_FAULTS_AMBUSH_H_
+#define SIM_FAULTS_AMBUSH_H_
 
-#include "sim/run/nemesis.h"
+#include "sim/faults/nemesis.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
@@ -24,4 +24,4 @@ class Ambush : public Watcher {
 
 }  // namespace cachalot::sim
 
-#endif  // SIM_RUN_AMBUSH_H_
+#endif  // SIM_FAULTS_AMBUSH_H_

@@ -1,0 +1,15 @@
+load("//tools/build:room.bzl", "room")
+
+room(
+    name = "recovery",
+    deps = [
+        "//engine/consensus",
+        "//engine/node",
+        "//engine/types",
+        "//sim/agents",
+        "//sim/clients",
+        "//sim/judge",
+        "//sim/world",
+        "//sim/world:describe",
+    ],
+)
