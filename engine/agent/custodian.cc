@@ -216,7 +216,6 @@ void Custodian::Move(const Now& now, Call&& call) {
   AcquireRequest body = {.key = call.key,
                          .ttl = call.terms.ttl,
                          .owner = call.owner,
-                         .releases_itself = true,
                          .portable = {.holder = call.terms.holder,
                                       .resumes = call.token,
                                       .former_holder = call.former_holder},
@@ -267,7 +266,6 @@ void Custodian::RenewAlone(FastInstant now, Call&& call, Custody& custody) {
             AcquireRequest{.key = custody.key,
                            .ttl = ttl,
                            .owner = custody.owner,
-                           .releases_itself = true,
                            .portable = {.holder = custody.terms.holder,
                                         .resumes = custody.token},
                            .is_lent = true});

@@ -197,7 +197,6 @@ void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
   call.owner = lock.owner;
   lock.ttl = terms.ttl;
   lock.client = asking.client.description;
-  lock.releases_itself = true;
   lock.is_lent = !terms.client.is_embedder;
   lock.portable = {.holder = terms.holder, .attempt = terms.attempt};
   if (terms.holder != 0 && terms.attempt == 0) {

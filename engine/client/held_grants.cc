@@ -23,15 +23,13 @@ void HeldGrants::Add(ClientCore& core, OutstandingRequests& requests,
   if (grants_.contains(token)) Lose(core, token, LossReason::kRevoked);
   FollowSession(core, requests, now);
   const InPlace made([&] {
-    return HeldGrant{
-        .request = caller.request,
-        .key = acquire.key,
-        .token = token,
-        .is_portable = acquire.portable.is_set(),
-        .releases_itself = caller.releases_itself || acquire.portable.is_set(),
-        .is_lent = caller.is_lent,
-        .ttl = acquire.ttl,
-        .lease_end = lease_end};
+    return HeldGrant{.request = caller.request,
+                     .key = acquire.key,
+                     .token = token,
+                     .is_portable = acquire.portable.is_set(),
+                     .is_lent = caller.is_lent,
+                     .ttl = acquire.ttl,
+                     .lease_end = lease_end};
   });
   Recheck(core, requests, now,
           grants_.try_emplace(grants_.end(), token, made)->second);

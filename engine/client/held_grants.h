@@ -29,8 +29,7 @@ struct HeldGrant {
   std::string key;
   FencingToken token;
   bool is_portable = false;
-  bool releases_itself = false;  // as in AcquireRequest
-  bool is_lent = false;          // as in AcquireRequest
+  bool is_lent = false;   // as in AcquireRequest
   absl::Duration ttl;     // of the grant, or of its last answered renewal
   FastInstant lease_end;  // of the local validity of its own lease
   Belief belief = Belief::kHeld;  // in the last notification

@@ -104,7 +104,7 @@ void LockRequests::Submit(RequestId id, const AcquireRequest& body) {
   requests_.Begin(core_, now_,
                   {.request = id,
                    .deadline = now_ + timeout,
-                   .releases_itself = body.releases_itself,
+
                    .is_lent = body.is_lent},
                   std::move(acquire));
 }
@@ -295,7 +295,7 @@ void LockRequests::OnRenewAnswered(const OutstandingRequest& request,
 }
 
 void LockRequests::OnRenewalRefused(HeldGrant& grant, const Renew& renew) {
-  if (grant.releases_itself && !grant.is_portable) {
+  if (!grant.is_portable) {
     // The notice may have been lost. The holder still counts on its lease.
     grants_.MarkRevoked(core_, requests_, now_, grant,
                         "its renewal was refused");
@@ -408,11 +408,6 @@ void LockRequests::OnRevokeAnswered(const OutstandingRequest& request,
 // A lock of this member is revoked. Nobody else gets it before its release.
 void LockRequests::OnMustRelease(const Reply& reply) {
   if (HeldGrant* const grant = grants_.Find(reply.key, reply.token)) {
-    if (!grant->releases_itself) {
-      grants_.Lose(core_, reply.token, LossReason::kRevoked, reply.text);
-      return requests_.ReleaseInBackground(core_, now_, reply.key, reply.token,
-                                           /*is_lost=*/true);
-    }
     return grants_.MarkRevoked(core_, requests_, now_, *grant, reply.text);
   }
   // A caller that has not received the grant yet joins the queue again.

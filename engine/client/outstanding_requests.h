@@ -37,8 +37,7 @@ struct Requester {
   // A try waits briefly for the recall of a cached lock. This keeps its own
   // deadline meanwhile.
   FastInstant try_deadline = FastInstant::Never();
-  bool releases_itself = false;  // as in AcquireRequest
-  bool is_lent = false;          // as in AcquireRequest
+  bool is_lent = false;  // as in AcquireRequest
 };
 
 // A command whose outcome is not known yet.

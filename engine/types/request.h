@@ -32,10 +32,8 @@ struct AcquireRequest {
   // answer comes no later than this (measured on the node's fast clock).
   absl::Duration wait;
   std::string owner;  // a label of the caller's, shown to others; may be empty
-  // What happens when the lock is revoked. True: the holder is told
-  // (Belief::kSuspect with LossReason::kRevoked) and keeps the lock until it
-  // releases it, or until the lease ends, which cannot be renewed any more.
-  // False: belief ends at once, and this node gives the lock back.
+  // Between a client and its agent: the client awaits the notice of a
+  // revocation. A node ignores it, and always leaves the release to the holder.
   bool releases_itself = false;
   Demand demand;  // the lock for itself, unless it says otherwise
   // Locks of this node that the caller has, by token, and keeps while it waits;
@@ -65,7 +63,6 @@ struct AcquireRequest {
   // The caller promises the lock to another process, and measures that on the
   // slow clock. So when belief expires, this node frees nothing: the caller
   // sends a ReleaseRequest with `needs_custody` when its promises have ended.
-  // Needs `releases_itself`.
   bool is_lent = false;
 };
 
@@ -115,10 +112,10 @@ struct SetValueRequest {
 };
 
 // Takes a lock from whoever holds it. Its holder is told, stops believing in
-// it and releases it (see AcquireRequest::releases_itself); nobody else is
-// granted it before that. A holder that cannot be reached keeps it until its
-// lease or its session ends, and cannot renew it. Answered at once with the
-// holder; if several hold the lock, with the one who has held it longest.
+// it and releases it; nobody else is granted it before that. A holder that
+// cannot be reached keeps it until its lease or its session ends, and cannot
+// renew it. Answered at once with the holder; if several hold the lock, with
+// the one who has held it longest.
 struct RevokeRequest {
   std::string key;
   // Only this grant; none: all who hold the lock, but of thousands the first

@@ -250,7 +250,6 @@ mutants(
             "//engine/client:lock_requests.cc": [
                 "late_renewal_not_told",
                 "refusal_gives_the_lock_back",
-                "refused_renewal_keeps_the_lock",
             ],
         },
         "//tests/engine/client:client_requests_test": {
@@ -261,6 +260,7 @@ mutants(
         "//tests/engine/client:portable_client_test": {
             "//engine/client:client.cc": ["releases_elsewhere_without_bound"],
             "//engine/client:held_grants.cc": ["lent_lock_given_back"],
+            "//engine/client:lock_requests.cc": ["refused_renewal_keeps_the_lock"],
             "//engine/client:unanswered.cc": [
                 "held_answered_while_queued",
                 "withdrawal_ends_with_its_session",

@@ -600,20 +600,6 @@ TEST(LossTest, ARevocationEndsBeliefAtOnce) {
   EXPECT_FALSE(lone.Sent<Release>().has_value()) << "nothing to give back";
 }
 
-TEST(LossTest, ARenewalThatFindsItGoneEndsBelief) {
-  LoneClient lone;
-  lone.Open();
-  const RequestId request = lone.Take("k", 10);
-  const RequestId renew = lone.Renew("k", LoneClient::Token(10));
-  lone.Answered(lone.Sent<Renew>()->sequence, Outcome::kNotHeld);
-  EXPECT_EQ(lone.OutcomeOf(renew), Outcome::kNotHeld);
-  EXPECT_EQ(lone.Told(request), Strings({"LOST revoked"}));
-  // An administrator may have taken it: nobody gets it before it is released.
-  const std::optional<Release> release = lone.Sent<Release>();
-  ASSERT_TRUE(release.has_value());
-  EXPECT_EQ(release->token, LoneClient::Token(10));
-}
-
 Reply MustRelease(const LoneClient& lone, const std::string& key,
                   FencingToken token, const std::string& reason) {
   Reply reply = lone.ReplyOf(Reply::Kind::kMustRelease, 20);
@@ -621,28 +607,6 @@ Reply MustRelease(const LoneClient& lone, const std::string& key,
   reply.token = token;
   reply.text = reason;
   return reply;
-}
-
-TEST(LossTest, ALockThatIsTakenAwayIsGivenBackWithTheReasonTold) {
-  LoneClient lone;
-  lone.Open();
-  const RequestId request = lone.Take("k", 10);
-  const RequestId other = lone.Take("other", 11);
-  lone.Ignore();
-  const Reply reply = MustRelease(lone, "k", LoneClient::Token(10), "it hangs");
-  lone.Receive(reply);
-  EXPECT_EQ(lone.Told(request), Strings({"LOST revoked (it hangs)"}));
-  EXPECT_FALSE(lone.Find(request).has_value());
-  EXPECT_TRUE(lone.Find(other).has_value());
-  const std::optional<Release> release = lone.Sent<Release>();
-  ASSERT_TRUE(release.has_value());
-  EXPECT_EQ(release->key, "k");
-  EXPECT_EQ(release->token, LoneClient::Token(10));
-  lone.Receive(reply);  // with the next keep-alive
-  EXPECT_EQ(lone.Sent<Release>(), std::nullopt);
-  EXPECT_EQ(lone.Told(request).size(), 1u);
-  lone.Answered(release->sequence, Outcome::kOk);
-  EXPECT_EQ(lone.client().requests_in_flight(), 0u);
 }
 
 TEST(LossTest, AFormerGrantThatIsTakenAwayDoesNotHarmTheNext) {
@@ -663,7 +627,7 @@ TEST(LossTest, ARenewalOnItsWayFindsTheLockTakenAway) {
   lone.Receive(MustRelease(lone, "k", LoneClient::Token(10), "it hangs"));
   lone.Answered(sequence, Outcome::kNotHeld);
   EXPECT_EQ(lone.OutcomeOf(renewal), Outcome::kNotHeld);
-  EXPECT_EQ(lone.Told(request), Strings({"LOST revoked (it hangs)"}));
+  EXPECT_EQ(lone.Told(request), Strings({"SUSPECT revoked (it hangs)"}));
 }
 
 // The renewal's caller was told kUnknown; the holder is told of the longer
@@ -689,8 +653,7 @@ TEST(RenewTest, AnAnswerThatComesTooLateMovesTheLease) {
 struct SelfReleasing {
   explicit SelfReleasing(bool is_told = true) {
     lone.Open();
-    request = lone.Submit(AcquireRequest{
-        .key = "k", .ttl = absl::Seconds(5), .releases_itself = true});
+    request = lone.Submit(AcquireRequest{.key = "k", .ttl = absl::Seconds(5)});
     lone.Answered(lone.Sent<Acquire>()->sequence, Outcome::kOk, 10);
     lone.Ignore();
     if (!is_told) return;

@@ -24,8 +24,8 @@ class OverloadedLeaderTest : public testing::Test, public LoneClient {
 };
 
 TEST_F(OverloadedLeaderTest, ARefusedRenewalDoesNotEndTheLock) {
-  const RequestId held = Submit(AcquireRequest{
-      .key = "key", .ttl = absl::Seconds(5), .releases_itself = true});
+  const RequestId held =
+      Submit(AcquireRequest{.key = "key", .ttl = absl::Seconds(5)});
   Answered(Sent<Acquire>().value_or(Acquire()).sequence, Outcome::kOk, 5);
   const RequestId renewal = Renew("key", Token(5));
   Refuse<cachalot::Renew>();

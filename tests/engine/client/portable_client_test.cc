@@ -140,7 +140,7 @@ TEST_F(PortableClientTest, ALentLockIsFreedOnlyByItsCaller) {
   Open(0);
   lone_.Submit(AcquireRequest{.key = "a",
                               .ttl = absl::Seconds(1),
-                              .releases_itself = true,
+
                               .is_lent = true});
   lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kOk, 5);
   lone_.Pass(absl::Seconds(2));
@@ -257,6 +257,18 @@ TEST_F(PortableClientTest, ReleasesOfGrantsElsewhereAreBounded) {
   }
   EXPECT_EQ(lone_.OutcomeOf(lone_.Submit(elsewhere)), Outcome::kBusy);
   EXPECT_EQ(lone_.OutcomeOf(lone_.Submit(Releasing(kHolder))), std::nullopt);
+}
+
+// Nobody else gets a revoked lock before it is released.
+TEST_F(PortableClientTest, AGrantWhoseRenewalIsRefusedIsLostAndReleased) {
+  Open(kFeaturePortableGrants);
+  const RequestId request = Take();
+  const FencingToken token = lone_.Find(request).value().token;
+  const RequestId renewal = lone_.Renew("a", token);
+  lone_.Answered(lone_.Sent<Renew>().value().sequence, Outcome::kNotHeld);
+  EXPECT_EQ(lone_.OutcomeOf(renewal), Outcome::kNotHeld);
+  EXPECT_FALSE(lone_.Find(request).has_value());
+  EXPECT_EQ(lone_.Sent<Release>().value().token, token);
 }
 
 }  // namespace
