@@ -186,7 +186,7 @@ TEST_F(RemoteTest, EachRequestNeedsItsRule) {
             Outcome::kOk);
   EXPECT_EQ(Ask({.operation = kListLocks, .list = {"jobs/"}}).outcome,
             Outcome::kOk);
-  EXPECT_EQ(web_->Call({}, kPatience)->status->measures.denied,
+  EXPECT_EQ(web_->Call(StatusRequest(), kPatience)->status->measures.denied,
             std::ssize(denied));
 }
 
@@ -250,8 +250,9 @@ TEST_F(RemoteTest, ClientsThatDoNotReadAreBoundedTogether) {
   }
   // Each reply has 50 KB. The clients read a few, because the kernel ends a
   // connection that takes nothing for some seconds.
-  for (int round = 0;
-       web_->Call({}, kPatience).value().status->measures.clients_refused == 0;
+  for (int round = 0; web_->Call(StatusRequest(), kPatience)
+                          .value()
+                          .status->measures.clients_refused == 0;
        ++round) {
     ASSERT_LT(round, 200);
     for (const auto& client : greedy) {
@@ -291,7 +292,7 @@ TEST_F(RemoteTest, ASilentClientIsRevokedWithoutAReload) {
   const WaitDeadline belief = Hold();
   ASSERT_TRUE(authority_.files().Revoke("web-1").ok());
   ExpectFreeAfter(belief);
-  EXPECT_FALSE(web_->Call({}, kPatience).ok());
+  EXPECT_FALSE(web_->Call(StatusRequest(), kPatience).ok());
 }
 
 TEST_F(RemoteTest, BadRulesLeaveTheOldOnes) {
@@ -309,7 +310,7 @@ TEST_F(RemoteTest, SilentStrangersShutNobodyOut) {
   // They are on its own host, so the client has to try again.
   for (int i = 0; i < 1050; ++i) strangers.push_back(ConnectFrom(1, address_));
   EXPECT_GE(Connect("web-2", 2 * kPatience)
-                ->Call({}, kPatience)
+                ->Call(StatusRequest(), kPatience)
                 ->status->measures.clients_refused,
             1050 - 1024);
   Hold();

@@ -687,7 +687,7 @@ TEST(LocalServerTest, WhoWaitsForThousandsLeavesRoomForOthers) {
   EXPECT_EQ(again->Call(AcquireOf("free"), LongWait())->answer.outcome,
             Outcome::kOk);
   EXPECT_THAT(
-      again->Call({}, LongWait())->status->problems,
+      again->Call(StatusRequest(), LongWait())->status->problems,
       testing::Contains(testing::HasSubstr("reserved for other clients")));
   EXPECT_TRUE(agent->TryLock("other", LongTtl()).ok());
 }

@@ -65,7 +65,7 @@ TEST_F(AgentDriverTest, ManyLocksShareALeaseAndEachKeepsItsOwnFate) {
   }
   const auto asker = LocalClient::Connect(SocketOf("a")).value();
   ASSERT_TRUE(Eventually([&] {
-    const LocalReply reply = asker->Call({}, LongWait()).value();
+    const LocalReply reply = asker->Call(StatusRequest(), LongWait()).value();
     return absl::c_any_of(reply.status.value().limits, [](const LimitUse& use) {
       return use.name == "client_attached_locks" && use.used == 40;
     });
