@@ -12,6 +12,10 @@ namespace cachalot::sim {
 
 namespace {
 
+// A recount is slow. It follows each turn with a message of a client, and one
+// in so many others.
+constexpr uint64_t kRecountEvery = 8;
+
 std::string DenyToRestricted(const Need& need) {
   const AccessRule rule = {.who = {"restricted"},
                            .rights = {Right::kAcquire, Right::kForce},
@@ -45,7 +49,14 @@ EmbeddedCaller& Agent::Call(const World& world) {
 }
 
 void Agent::TellEmbedder(const World& world) {
-  embedder_.has_value() ? embedder_->Hear(world) : caller_.Hear(notices_);
+  if (custodian_.for_embedder().empty()) return;
+  for (EmbedderEvent& event : std::exchange(custodian_.for_embedder(), {})) {
+    if (caller_.Owns(event)) {
+      caller_.Hear(std::move(event), notices_);
+    } else {
+      embedder_.value().Hear(world, event);
+    }
+  }
 }
 
 void Agent::Stepped(const World& world, const Actions& actions) {
@@ -57,7 +68,11 @@ void Agent::Stepped(const World& world, const Actions& actions) {
       has_news = true;
     } else if (const auto* answer = std::get_if<AnswerRequest>(&action)) {
       const auto own = own_numbers_.find(answer->request);
-      if (own == own_numbers_.end()) continue;
+      if (own == own_numbers_.end()) {
+        notices_.push_back(
+            {host_, *answer});  // a test has asked the node itself
+        continue;
+      }
       const RequestId number = own->second;
       world_numbers_.erase(number);
       custodian_.OnAnswer(world.Read(host_), number, Answer(answer->answer));
@@ -93,7 +108,7 @@ void Agent::Stepped(const World& world, const Actions& actions) {
     }
     TellEmbedder(world);
   }
-  if (has_news) TellPromises(world);
+  if (has_news && has_had_clients_) TellPromises(world);
   // The clocks may have jumped, or the process may have been resumed.
   due_ = has_work_ ? world.now() : FindDue(world);
 }
@@ -135,15 +150,19 @@ void Agent::RunTurn(World& world) {
   if (world.IsPaused(host_)) return;
   has_work_ = false;
   const Now now = world.Read(host_);
+  const bool recounts = ++turns_ % kRecountEvery == 0 || !inbox_.empty();
   for (Incoming& incoming : std::exchange(inbox_, {})) {
     Handle(world, now, std::move(incoming));
   }
-  if (embedder_.has_value() && embedder_->due() <= world.now())
+  if (embedder_.has_value() && embedder_->due() <= world.now()) {
+    TellEmbedder(world);
     embedder_->Act(world);
+    TellEmbedder(world);
+  }
   custodian_.OnTime(now);
   TellEmbedder(world);
   Submit(world);
-  custodian_.CheckInvariants();
+  if (recounts) custodian_.CheckInvariants();
   if (!leaves_.empty() && custodian_.MayLeave(now)) {
     for (const LeaveRequested& how : std::exchange(leaves_, {})) {
       world.LeaveNow(host_, how);
@@ -205,6 +224,7 @@ void Agent::Accept(const Now& now, const Incoming& incoming) {
     }
     remote_.insert(id);
   }
+  has_had_clients_ = true;
   custodian_.OnConnected(now, id, incoming.identity, SharedBytes());
   if (incoming.has_lifeline) custodian_.OnLifeline(id);
   if (!incoming.is_direct) custodian_.OnProxied(id);
@@ -231,13 +251,15 @@ Greeting Agent::Greet(const World& world) const {
 void Agent::Submit(World& world) {
   CallTable::Output output = std::exchange(custodian_.output(), {});
   for (RequestSubmitted& submitted : output.submissions) {
-    const RequestId number = world.Submit(host_, std::move(submitted.body));
+    const RequestId number =
+        world.SubmitToNode(host_, std::move(submitted.body));
     own_numbers_[number] = submitted.request;
     world_numbers_[submitted.request] = number;
   }
   for (const RequestId own : output.withdrawals) {
     const auto number = world_numbers_.find(own);
-    if (number != world_numbers_.end()) world.Withdraw(host_, number->second);
+    if (number != world_numbers_.end())
+      world.WithdrawFromNode(host_, number->second);
   }
   custodian_.changes().clear();
   for (const ConnectionId id : std::exchange(custodian_.forgotten(), {}))

@@ -43,7 +43,7 @@ class Agent {
   std::optional<EmbeddedProgram>& embedder() { return embedder_; }
   const std::optional<EmbeddedProgram>& embedder() const { return embedder_; }
 
-  // For a script. REQUIRES: there is no embedder().
+  // For the workloads. They share the connection kEmbedder with embedder().
   EmbeddedCaller& Call(const World& world);
   // What that caller was told. To be moved from, and cleared.
   std::vector<Notice>& notices() { return notices_; }
@@ -62,6 +62,9 @@ class Agent {
   const Custodian& custodian() const { return custodian_; }
   RealInstant due() const { return due_; }
   void RunTurn(World& world);
+  bool has_output() {
+    return !notices_.empty() || !replies().empty() || !closes_.empty();
+  }
   // To be moved from, and cleared.
   std::vector<SendReply>& replies() { return custodian_.replies(); }
   std::vector<ConnectionId>& closes() { return closes_; }
@@ -85,6 +88,8 @@ class Agent {
   std::vector<Notice> notices_;
   std::vector<Incoming> inbox_;
   RealInstant due_ = RealInstant::Never();
+  uint64_t turns_ = 0;
+  bool has_had_clients_ = false;  // only they have portable grants
   bool has_work_ = false;
   bool is_leaving_ = false;
   AnnounceStanding standing_;

@@ -31,31 +31,37 @@ ClientWorld::~ClientWorld() = default;
 
 // --- Agents ------------------------------------------------------------------
 
-// The agents of releases before 0.10.0 are not simulated.
+// The agent protocol of releases before 0.10.0 is not simulated.
+bool ClientWorld::Listens(const World& world, HostId host) const {
+  const Node* const node = world.node(host);
+  return options_.has_agents && node != nullptr &&
+         (!world.IsOld(host) ||
+          (node->options().features & kFeatureCustody) != 0);
+}
+
 void ClientWorld::Started(const World& world, HostId host) {
-  const bool is_too_old =
-      world.IsOld(host) &&
-      (world.node(host)->options().features & kFeatureCustody) == 0;
-  if (!options_.has_agents || is_too_old) return;
   agents_.try_emplace(
       host, host,
       CustodianOptions{.lease = world.node(host)->options().lease,
                        .limits = options_.limits,
-                       .salt = world.steps() << 24},
+                       .salt = world.steps() << 24,
+                       .embedder = SharedBytes(options_.embedder_name)},
       judge_);
-  if (options_.has_embedders) {
+  if (options_.has_embedders && Listens(world, host)) {
     agents_.at(host).Embed(world, Chance(choices_, "embedder", host.value()));
   }
 }
 
-void ClientWorld::Stepped(const World& world, HostId host, const Event&,
+void ClientWorld::Stepped(const World& world, HostId host, const Event& event,
                           const Actions& actions) {
+  if (actions.empty() && !std::holds_alternative<TurnEnded>(event)) return;
   const auto agent = agents_.find(host);
   if (agent == agents_.end()) return;
   agent->second.Stepped(world, actions);
   SendReplies(world, host, agent->second);
   const uint64_t entries = judge_->counters().entries;
-  if (std::exchange(entries_checked_, entries) != entries) {
+  if (options_.has_agents &&
+      std::exchange(entries_checked_, entries) != entries) {
     CheckWrites(world, host);
   }
 }
@@ -101,22 +107,29 @@ bool ClientWorld::HasPromises(const World& world) const {
   });
 }
 
-RequestId ClientWorld::SubmitEmbedded(const World& world, HostId host,
-                                      Request&& body) {
+RequestId ClientWorld::Submit(const World& world, HostId host, Request&& body) {
   last_embedded_ = last_embedded_.Next();
   agents_.at(host).Call(world).Submit(world.Read(host), last_embedded_,
                                       std::move(body));
   return last_embedded_;
 }
 
-void ClientWorld::WithdrawEmbedded(const World& world, HostId host,
-                                   RequestId request) {
+void ClientWorld::Withdraw(const World& world, HostId host, RequestId request) {
   agents_.at(host).Call(world).Withdraw(world.Read(host), request);
 }
 
+void ClientWorld::TakeNotices(std::vector<Notice>& notices) {
+  for (Notice& notice : notices_) notices.push_back(std::move(notice));
+  notices_.clear();
+}
+
 void ClientWorld::SendReplies(const World& world, HostId host, Agent& agent) {
-  for (const Notice& notice : std::exchange(agent.notices(), {}))
-    embedded_listener_(notice);
+  if (!agent.has_output()) return;
+  for (Notice& notice : std::exchange(agent.notices(), {})) {
+    if (workload_ != nullptr) workload_->Learn(world, notice);
+    if (embedded_listener_) embedded_listener_(notice);
+    notices_.push_back(std::move(notice));
+  }
   for (auto& [connection, reply] : std::exchange(agent.replies(), {})) {
     Send(world, connection, Side::kClient,
          Replied{std::move(reply), world.node(host)->identity().cluster});
@@ -233,13 +246,13 @@ void ClientWorld::Send(const World& world, ConnectionId id, Side to,
 // The kernel accepts a connection, also for a process that is paused.
 void ClientWorld::Accept(const World& world, ConnectionId id) {
   const Connections::Ends& ends = connections_.ends(id);
-  const auto agent = agents_.find(ends.host);
-  if (agent == agents_.end()) {
+  if (!Listens(world, ends.host)) {
     return connections_.NoteAgentStopped(world.now(), ends.host,
                                          /*is_noticed=*/true);
   }
-  agent->second.Receive(world, {id, Opened{}, identities_[id.value() - 1],
-                                ends.has_lifeline, ends.is_direct});
+  agents_.at(ends.host).Receive(
+      world, {id, Opened{}, identities_[id.value() - 1], ends.has_lifeline,
+              ends.is_direct});
   Send(world, id, Side::kClient, Opened{});
 }
 

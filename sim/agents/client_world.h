@@ -21,15 +21,17 @@
 namespace cachalot::sim {
 
 struct ClientWorldOptions {
-  bool has_agents = false;
+  bool has_agents = false;     // members accept connections
   bool has_embedders = false;  // each agent's process runs an EmbeddedProgram
   AgentLimits limits;
   Delay latency = {absl::Microseconds(20), absl::Milliseconds(2)};
+  std::string embedder_name;  // CustodianOptions::embedder
 };
 
-// What lies outside the nodes: an agent in each process since 0.10.0,
-// applications, and the connections between them.
-class ClientWorld : public Workload {
+// What lies outside the nodes: a Custodian in each process,
+// applications, and the connections between them. It is to be the gateway of
+// its world.
+class ClientWorld : public Workload, public Gateway {
  public:
   // Decides on each message. A mishap of a process is its own to carry out.
   using Misfortune = std::function<Mishap(const Connections::Ends&)>;
@@ -54,11 +56,11 @@ class ClientWorld : public Workload {
   RealInstant NextDue() const override;
   void RunNext(World& world) override;
 
-  // Requests of the program that embeds the member at `host`. Their ids differ
-  // from the world's.
-  // REQUIRES: an agent runs there, and not ClientWorldOptions::has_embedders.
-  RequestId SubmitEmbedded(const World& world, HostId host, Request&& body);
-  void WithdrawEmbedded(const World& world, HostId host, RequestId request);
+  // The ids of these requests differ from those of the nodes.
+  RequestId Submit(const World& world, HostId host, Request&& body) override;
+  void Withdraw(const World& world, HostId host, RequestId request) override;
+  void TakeNotices(std::vector<Notice>& notices) override;
+  // It gets each notice at once, within the step that causes it.
   void set_embedded_listener(Application::Listener listener) {
     embedded_listener_ = std::move(listener);
   }
@@ -103,6 +105,7 @@ class ClientWorld : public Workload {
   };
 
   void Deliver(const World& world, Connections::Delivery&& delivery);
+  bool Listens(const World& world, HostId host) const;
   void Accept(const World& world, ConnectionId id);
   void SendReplies(const World& world, HostId host, Agent& agent);
   void RunApplication(const World& world, ApplicationId id, Process& process);
@@ -122,7 +125,8 @@ class ClientWorld : public Workload {
   std::map<ConnectionId, std::function<void(Replied&&)>> bare_connections_;
   RequestUses uses_;
   ApplicationId last_application_;
-  RequestId last_embedded_{uint64_t{1} << 40};
+  RequestId last_embedded_ = EmbeddedCaller::kIdsAbove;
+  std::vector<Notice> notices_;
   Application::Listener embedded_listener_;
   uint64_t entries_checked_ = 0;
   // Turns since time last advanced.

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <variant>
 
+#include "engine/base/check.h"
 #include "engine/base/overloaded.h"
 
 namespace cachalot::sim {
@@ -18,6 +19,8 @@ void EmbeddedCaller::Submit(const Now& now, RequestId request, Request&& body) {
   };
   std::visit(
       Overloaded{[&](AcquireRequest& lock) {
+                   CHECK(!lock.portable.is_set())
+                       << "only a client of an agent has portable grants";
                    acquires_[request] = lock.key;
                    custodian_->OnRequest(
                        now, kEmbedder,
@@ -43,25 +46,30 @@ void EmbeddedCaller::Withdraw(const Now& now, RequestId request) {
                         {.what = WithdrawWait{request.value()}});
 }
 
-void EmbeddedCaller::Hear(std::vector<Notice>& notices) {
-  for (EmbedderEvent& event : std::exchange(custodian_->for_embedder(), {})) {
-    if (auto* const answered = std::get_if<AnswerRequest>(&event)) {
-      if (answered->request == RequestId()) continue;  // of a withdrawal
-      const auto key = acquires_.extract(answered->request);
-      if (!key.empty() && answered->answer.outcome == Outcome::kOk)
-        grants_[answered->answer.token] = {answered->request, key.mapped()};
-      notices.push_back({host_, std::move(*answered)});
-      continue;
-    }
-    auto& change = std::get<NotifyHolder>(event);
-    std::tie(change.request, change.key) = grants_.at(change.token);
-    if (change.belief == Belief::kLost) {
-      grants_.erase(change.token);
-    } else if (change.reason != LossReason::kNone) {
-      custodian_->OnUnread(change.token);
-    }
-    notices.push_back({host_, std::move(change)});
+bool EmbeddedCaller::Owns(const EmbedderEvent& event) const {
+  if (const auto* const answered = std::get_if<AnswerRequest>(&event))
+    return answered->request > kIdsAbove || answered->request == RequestId();
+  const auto* const change = std::get_if<NotifyHolder>(&event);
+  return change != nullptr && grants_.contains(change->token);
+}
+
+void EmbeddedCaller::Hear(EmbedderEvent&& event, std::vector<Notice>& notices) {
+  if (auto* const answered = std::get_if<AnswerRequest>(&event)) {
+    if (answered->request == RequestId()) return;  // of a withdrawal
+    const auto key = acquires_.extract(answered->request);
+    if (!key.empty() && answered->answer.outcome == Outcome::kOk)
+      grants_[answered->answer.token] = {answered->request, key.mapped()};
+    notices.push_back({host_, std::move(*answered)});
+    return;
   }
+  auto& change = std::get<NotifyHolder>(event);
+  std::tie(change.request, change.key) = grants_.at(change.token);
+  if (change.belief == Belief::kLost) {
+    grants_.erase(change.token);
+  } else if (change.reason != LossReason::kNone) {
+    custodian_->OnUnread(change.token);
+  }
+  notices.push_back({host_, std::move(change)});
 }
 
 }  // namespace cachalot::sim

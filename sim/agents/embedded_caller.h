@@ -11,18 +11,24 @@
 
 namespace cachalot::sim {
 
-// The program that embeds a member, for a script that chooses its requests. It
-// never reads a validity, so a member that leaves does not wait for it.
+// The program that embeds a member, for the workloads and scripts that choose
+// its requests. It never reads a validity, so a member that leaves does not
+// wait for it.
 class EmbeddedCaller {
  public:
+  // Lower ids belong to the EmbeddedProgram of the same process.
+  static constexpr RequestId kIdsAbove{uint64_t{1} << 40};
+
   // `custodian` outlives this object.
   EmbeddedCaller(HostId host, Custodian* custodian)
       : host_(host), custodian_(custodian) {}
 
   void Submit(const Now& now, RequestId request, Request&& body);
   void Withdraw(const Now& now, RequestId request);
-  // Takes what the Custodian has for it, and adds that to `notices`.
-  void Hear(std::vector<Notice>& notices);
+  // Whether the event is about a request or a grant of this caller.
+  bool Owns(const EmbedderEvent& event) const;
+  // Adds it to `notices`. REQUIRES: Owns(event).
+  void Hear(EmbedderEvent&& event, std::vector<Notice>& notices);
 
  private:
   HostId host_;

@@ -47,7 +47,6 @@ void EmbeddedProgram::Act(const World& world) {
     Submit(world, ClusterRequest{RevokeRequest{.key = DrawKey(chance_),
                                                .reason = "simulated"}});
   }
-  Hear(world);
 }
 
 void EmbeddedProgram::Acquire(const World& world) {
@@ -100,11 +99,8 @@ void EmbeddedProgram::Exit(const World& world) {
   for (const auto& [token, held] : held_) EndUse(world, token);
 }
 
-void EmbeddedProgram::Hear(const World& world) {
-  for (const EmbedderEvent& event :
-       std::exchange(custodian_->for_embedder(), {})) {
-    std::visit([&](const auto& what) { On(world, what); }, event);
-  }
+void EmbeddedProgram::Hear(const World& world, const EmbedderEvent& event) {
+  std::visit([&](const auto& what) { On(world, what); }, event);
 }
 
 void EmbeddedProgram::On(const World& world, const AnswerRequest& answered) {

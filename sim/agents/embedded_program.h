@@ -28,8 +28,7 @@ class EmbeddedProgram {
 
   RealInstant due() const { return due_; }
   void Act(const World& world);
-  // Takes what the Custodian has for it.
-  void Hear(const World& world);
+  void Hear(const World& world, const EmbedderEvent& event);
   void OnSession(const AnnounceSession& session) {
     session_end_ = session.belief_end;
   }

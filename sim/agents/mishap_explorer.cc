@@ -32,6 +32,7 @@ class Story {
         clients_({.has_agents = true}, &choices_, &judge_, nullptr) {
     world_.AddWatcher(&judge_);
     world_.AddWatcher(&clients_);
+    world_.set_gateway(&clients_);
     StartCluster(search.features);
     const HostId one(1);
     const HostId two(2);

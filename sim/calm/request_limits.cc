@@ -68,8 +68,10 @@ void TryRequestLimits(Stage& stage) {
     refuse(word, std::move(request));
   }
   const std::string key = LargestAcquire().key;
-  const AcquireRequest unowned = {
-      .key = key, .ttl = limits::TtlMax(), .portable = {.attempt = 1}};
+  const AcquireRequest unowned = {.key = key,
+                                  .ttl = limits::TtlMax(),
+                                  .releases_itself = true,
+                                  .portable = {.attempt = 1}};
   stage.DemandText(
       stage.Expect(stage.SubmitToNode(caller.host, unowned), Outcome::kInvalid),
       "needs a holder");

@@ -16,9 +16,7 @@ Stage::Stage(Simulation& simulation, ClientWorld& clients, Chance chance)
       world_(simulation.world()),
       judge_(simulation.judge()),
       clients_(clients),
-      chance_(chance) {
-  clients.set_embedded_listener([this](const Notice& notice) { Note(notice); });
-}
+      chance_(chance) {}
 
 Stage::~Stage() = default;
 
@@ -98,19 +96,18 @@ Stage::Call Stage::Submit(const Caller& caller, Request request) {
     return {
         caller,
         clients_.Find(caller.application)->Submit(world_, std::move(request))};
-  return {caller,
-          clients_.SubmitEmbedded(world_, caller.host, std::move(request))};
+  return {caller, world_.Submit(caller.host, std::move(request))};
 }
 
 Stage::Call Stage::SubmitToNode(HostId host, Request request) {
   if (has_failed()) return {{host}};
-  return {{host}, world_.Submit(host, std::move(request))};
+  return {{host}, world_.SubmitToNode(host, std::move(request))};
 }
 
 void Stage::Withdraw(const Call& call) {
   if (has_failed()) return;
   if (call.caller.is_embedded())
-    return clients_.WithdrawEmbedded(world_, call.caller.host, call.request);
+    return world_.Withdraw(call.caller.host, call.request);
   clients_.Find(call.caller.application)->Withdraw(world_, call.request);
 }
 

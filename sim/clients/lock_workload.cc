@@ -72,7 +72,7 @@ void LockWorkload::Started(const World& world, HostId host) {
 }
 
 void LockWorkload::Stepped(const World& world, HostId host, const Event&,
-                           const Actions& actions) {
+                           const Actions&) {
   const Node& node = *world.node(host);
   Seen& seen = seen_[host];
   if (seen.cluster != node.identity().cluster) {
@@ -82,7 +82,6 @@ void LockWorkload::Stepped(const World& world, HostId host, const Event&,
     // An outside client may be the first to use this cluster.
     if (!outside_.empty()) LockName("", seen.cluster);
   }
-  for (const Action& action : actions) Hear(world, host, action);
   const FastInstant end = node.client().session_belief_end();
   if (seen.session_belief_end == end) return;
   seen.session_belief_end = end;
@@ -248,9 +247,7 @@ void LockWorkload::Acquire(World& world, const ClientKey& key, Client& client) {
   const absl::Duration wait = request.wait;
   request.demand = DrawDemand(client.chance, client.key);
   request.holding = client.Tokens();
-  if (options_.has_features) request.client = SharedBytes(client.name);
   DrawExtras(client, request);
-  request.releases_itself = !UsesRarity(client);
   client.also = request.also;
   Operation asked = {.kind = wait > absl::ZeroDuration() ? OperationKind::kLock
                                                          : OperationKind::kTry,
@@ -449,8 +446,9 @@ void LockWorkload::RecordOutside(ClusterId cluster, Operation operation) {
 
 // --- What they are told ------------------------------------------------------
 
-void LockWorkload::Hear(const World& world, HostId host, const Action& action) {
-  if (const auto* answer = std::get_if<AnswerRequest>(&action)) {
+void LockWorkload::Learn(const World& world, const Notice& notice) {
+  const HostId host = notice.host;
+  if (const auto* answer = std::get_if<AnswerRequest>(&notice.what)) {
     HearAnswer(world, *answer);
     ForEachClient(host, [answer](const ClientKey&, Client& client) {
       if (client.watching != answer->request) return;
@@ -459,8 +457,9 @@ void LockWorkload::Hear(const World& world, HostId host, const Action& action) {
       client.watch.from = answer->answer.news.next;
     });
   }
-  if (const auto* change = std::get_if<NotifyHolder>(&action)) {
-    if (change->belief == Belief::kLost) HearLoss(world, host, *change);
+  if (const auto* change = std::get_if<NotifyHolder>(&notice.what)) {
+    if (change->belief == Belief::kLost || change->reason != LossReason::kNone)
+      HearLoss(world, host, *change);
   }
 }
 
@@ -481,12 +480,15 @@ void LockWorkload::HearAnswer(const World& world, const AnswerRequest& answer) {
       (!holder.has_value() || holder->key != client.key)) {
     operation.outcome = Outcome::kRefused;
   }
-  // A revoked lock cannot be renewed, but stays with a holder that releases it
-  // itself.
+  // A revoked lock cannot be renewed, but stays with its holder. The notice of
+  // the revocation may follow in the same step.
   if (operation.kind == OperationKind::kRenew &&
       operation.outcome == Outcome::kNotHeld) {
-    for (const auto& held : world.node(key.first)->client().held()) {
-      if (held.token == operation.token && held.belief == Belief::kSuspect)
+    const auto known = world.node(key.first)->client().Find(operation.token);
+    const bool is_suspect =
+        known.has_value() && known->belief == Belief::kSuspect;
+    for (const Held& held : client.held) {
+      if (held.token == operation.token && (held.is_revoked || is_suspect))
         operation.outcome = Outcome::kRefused;
     }
   }
@@ -536,8 +538,17 @@ void LockWorkload::HearLoss(const World& world, HostId host,
         client.held.begin(), client.held.end(),
         [&](const Held& lock) { return lock.request == notice.request; });
     if (held == client.held.end()) return;
-    // The history has the release already.
-    if (notice.reason != LossReason::kReleased) {
+    if (notice.belief != Belief::kLost) {
+      held->is_revoked = true;
+      return;
+    }
+    if (notice.reason == LossReason::kReleased) {
+      // The history has the release already. The Custodian takes it also after
+      // an expiry that the node has yet to report.
+      if (held->believes_until < world.now())
+        RecordLoss(client, *held, held->believes_until, world.now(),
+                   LossReason::kExpired);
+    } else {
       // A revoked lock is still granted to its holder until the holder gives it
       // back, which it does when it hears of the revocation.
       RecordLoss(client, *held, std::min(held->believes_until, world.now()),

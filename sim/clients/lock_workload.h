@@ -57,11 +57,10 @@ struct WorkloadOptions {
   // A holder that writes a value writes so many more, milliseconds apart, so
   // that one write can overtake another.
   uint64_t more_writes = 0;
-  // How often clients use each of these: a lock that its node releases when
-  // it is revoked, a successor named by owner, the other lists, and a watch
-  // that is withdrawn.
+  // How often clients use each of these:  a successor named by owner, the other
+  // lists, and a watch that is withdrawn.
   Rate rarities = Rate::Never();
-  // Clients name themselves, and sometimes disagree on the number of permits.
+  // Clients sometimes disagree on the number of permits.
   bool has_features = false;
   ResourceOptions resources;
   HistoryRules rules;
@@ -88,6 +87,10 @@ class LockWorkload : public Workload {
   void Stepped(const World& world, HostId host, const Event& event,
                const Actions& actions) override;
   void Stopping(const World& world, HostId host) override;
+
+  // What a Custodian tells its embedder. Hear() would come too late, because
+  // the node may change its cluster later in the same turn.
+  void Learn(const World& world, const Notice& notice);
 
   RealInstant NextDue() const override;
   // Lets the client or the resource that is due act.
@@ -132,6 +135,7 @@ class LockWorkload : public Workload {
     bool is_used = true;
     // When its lease ends at the current clock rate, if it is not renewed.
     RealInstant believes_until;
+    bool is_revoked = false;  // by an administrator, or since its member leaves
   };
 
   struct Client {
@@ -197,7 +201,6 @@ class LockWorkload : public Workload {
   void RecordOtherKeys(const Client& client, ClusterId cluster);
 
   // What they are told.
-  void Hear(const World& world, HostId host, const Action& action);
   void HearAnswer(const World& world, const AnswerRequest& answer);
   void HearLoss(const World& world, HostId host, const NotifyHolder& notice);
   void Hold(const World& world, const ClientKey& key, Client& client);

@@ -3,6 +3,7 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "recovery",
     deps = [
+        "//engine/agent",
         "//engine/consensus",
         "//engine/node",
         "//engine/types",

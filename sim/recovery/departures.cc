@@ -41,12 +41,12 @@ void Departures::CheckLiveness(Simulation& simulation) {
     const bool moves = moves_ != nullptr &&
                        TakesPortableGrants(simulation, *first) &&
                        TakesPortableGrants(simulation, members.front());
-    if (moves) {
-      moves_->Begin({*first, members.front()});
-      moves_->AwaitVisits(1);
-    }
+    if (moves) moves_->MoveTo(*first);
     LeaveTogether({first, members.end()}, chance);
-    if (moves) moves_->AwaitVisits(2);
+    if (moves) {
+      moves_->MoveTo(members.front());
+      moves_->Release(members.front());
+    }
     members.erase(first, members.end());
     progress_.Demand();
   }

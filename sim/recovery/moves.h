@@ -1,12 +1,8 @@
 #ifndef SIM_RECOVERY_MOVES_H_
 #define SIM_RECOVERY_MOVES_H_
 
-#include <cstddef>
-#include <optional>
-#include <utility>
-#include <vector>
-
-#include "sim/clients/relay.h"
+#include "engine/types/ids.h"
+#include "sim/agents/client_world.h"
 #include "sim/clients/simulation.h"
 #include "sim/clients/workload.h"
 #include "sim/recovery/progress.h"
@@ -23,28 +19,26 @@ bool TakesPortableGrants(Simulation& simulation, HostId host);
 class GrantMoves : public Workload {
  public:
   // The pointers outlive this object.
-  GrantMoves(Simulation* simulation, Progress* progress)
+  GrantMoves(Simulation* simulation, ClientWorld* clients, Progress* progress)
       : simulation_(*simulation),
         world_(simulation->world()),
+        clients_(*clients),
         progress_(*progress) {}
 
-  void Hear(World& world, const Notice& notice) override {
-    if (relay_.has_value()) relay_->Hear(world, notice);
-  }
   void CheckLiveness(Simulation& simulation) override;
 
-  // A new grant is to move through these members. REQUIRES: there is one.
-  void Begin(std::vector<HostId> members) {
-    relay_.emplace(std::move(members));
-  }
-  // Waits until it has been at so many of them.
-  void AwaitVisits(size_t members);
+  // Moves the grant to `host`, or acquires another there if it has ended.
+  void MoveTo(HostId host);
+  void Release(HostId host);
 
  private:
+  bool TryAt(HostId host);
+
   Simulation& simulation_;
   World& world_;
+  ClientWorld& clients_;
   Progress& progress_;
-  std::optional<Relay> relay_;
+  FencingToken token_;  // none: it has no grant
 };
 
 }  // namespace cachalot::sim

@@ -3,6 +3,7 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "run",
     deps = [
+        "//engine/agent",
         "//engine/base",
         "//engine/base:random",
         "//engine/lifecycle",

@@ -7,7 +7,10 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
+#include "sim/agents/client_world.h"
 #include "sim/clients/lock_workload.h"
+#include "sim/clients/simulation.h"
+#include "sim/clients/workload.h"
 #include "sim/judge/convergence.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
@@ -21,7 +24,7 @@ constexpr absl::Duration kFaultTime = absl::Seconds(10);
 constexpr absl::Duration kSettleMax = absl::Seconds(60);
 constexpr absl::Duration kSettleInterval = absl::Milliseconds(100);
 
-class LargeWorld : private Watcher {
+class LargeWorld : private Workload {
  public:
   LargeWorld(uint64_t members, uint64_t seed)
       : choices_(seed),
@@ -31,7 +34,8 @@ class LargeWorld : private Watcher {
         judge_({.one_birth = true, .invariants_every = 16 * members}),
         workload_({.clients_per_host = 1, .keys = 4}, &choices_, &judge_) {
     world_.AddWatcher(&judge_);
-    world_.AddWatcher(this);
+    simulation_.Add(this);
+    world_.set_gateway(&clients_);
     for (uint64_t i = 1; i <= members; ++i) {
       HostOptions host;
       host.node.features = kAllFeatures;
@@ -47,7 +51,7 @@ class LargeWorld : private Watcher {
   LargeWorldResult Run() {
     Stage("join", [this] {
       world_.Start(HostId(1));
-      RunFor(absl::Seconds(3));
+      simulation_.Wait(absl::Seconds(3));
       StartTheRest();
     });
     Stage("one crash", [this] { Crash(Pick(1)); });
@@ -78,14 +82,14 @@ class LargeWorld : private Watcher {
            !(unsettled = FindDisagreement(world_)).empty()) {
       if (world_.now() - healed >= kSettleMax)
         Fail(absl::StrCat("after ", name, ", ", unsettled));
-      RunFor(kSettleInterval);
+      simulation_.Wait(kSettleInterval);
     }
     const absl::Duration settled_after = world_.now() - healed;
     const uint64_t grants = judge_.grants();
     while (judge_.violations().empty() && judge_.grants() == grants) {
       if (world_.now() - healed >= 2 * kSettleMax)
         Fail(absl::StrCat("after ", name, ", no lock is granted"));
-      RunFor(kSettleInterval);
+      simulation_.Wait(kSettleInterval);
     }
     result_.stages.push_back({name, settled_after, falsely_failed_.size()});
     if (!may_misjudge && !falsely_failed_.empty()) {
@@ -100,7 +104,7 @@ class LargeWorld : private Watcher {
     for (const HostId host : world_.hosts()) {
       if (world_.node(host) != nullptr) continue;
       world_.Start(host);
-      RunFor(absl::Milliseconds(2));
+      simulation_.Wait(absl::Milliseconds(2));
     }
   }
 
@@ -118,7 +122,7 @@ class LargeWorld : private Watcher {
       } else {
         world_.Leave(host);
       }
-      RunFor(absl::Milliseconds(500));
+      simulation_.Wait(absl::Milliseconds(500));
       StartTheRest();
     }
   }
@@ -128,7 +132,7 @@ class LargeWorld : private Watcher {
       harmed_.insert(host);
       world_.SlowDown(host, {absl::Milliseconds(100), absl::Seconds(2)});
     }
-    RunFor(kFaultTime);
+    simulation_.Wait(kFaultTime);
     for (const HostId host : harmed_) world_.SpeedUp(host);
   }
 
@@ -139,7 +143,7 @@ class LargeWorld : private Watcher {
       side.insert(HostAddress(host));
     }
     world_.network().Partition(world_.now(), std::move(side));
-    RunFor(kFaultTime);
+    simulation_.Wait(kFaultTime);
     world_.network().Partition(world_.now(), {});
   }
 
@@ -174,35 +178,36 @@ class LargeWorld : private Watcher {
     return picked;
   }
 
-  void RunFor(absl::Duration time) {
-    const RealInstant end = world_.now() + time;
-    while (judge_.violations().empty()) {
-      const RealInstant due = std::min(world_.NextDue(), workload_.NextDue());
-      if (due > end) return world_.PassTime(end);
-      if (due == world_.NextDue()) {
-        world_.RunNext();
-      } else {
-        world_.PassTime(std::max(due, world_.now()));
-        workload_.RunNext(world_);
-      }
-      world_.TakeNotices();
-    }
-  }
-
   void Fail(std::string sentence) {
     judge_.Complain(world_, HostId(1), std::move(sentence));
   }
 
+  // Only the first machines have programs, and so Custodians.
+  RealInstant NextDue() const override {
+    return std::min(workload_.NextDue(), clients_.NextDue());
+  }
+  void RunNext(World& world) override {
+    workload_.NextDue() <= world.now() ? workload_.RunNext(world)
+                                       : clients_.RunNext(world);
+  }
   void Started(const World& world, HostId host) override {
-    if (host.value() <= kHostsWithClients) workload_.Started(world, host);
+    if (host.value() > kHostsWithClients) return;
+    workload_.Started(world, host);
+    clients_.Started(world, host);
   }
   void Stepped(const World& world, HostId host, const Event& event,
                const Actions& actions) override {
-    if (host.value() <= kHostsWithClients)
-      workload_.Stepped(world, host, event, actions);
+    if (host.value() > kHostsWithClients) return;
+    workload_.Stepped(world, host, event, actions);
+    clients_.Stepped(world, host, event, actions);
   }
   void Stopping(const World& world, HostId host) override {
-    if (host.value() <= kHostsWithClients) workload_.Stopping(world, host);
+    workload_.Stopping(world, host);
+    clients_.Stopping(world, host);
+  }
+  bool DefersLeave(const World& world, HostId host,
+                   const LeaveRequested& how) override {
+    return clients_.DefersLeave(world, host, how);
   }
   void Observed(const World& world, HostId host,
                 const Observation& observation) override {
@@ -220,6 +225,8 @@ class LargeWorld : private Watcher {
   World world_;
   Judge judge_;
   LockWorkload workload_;
+  ClientWorld clients_{{}, &choices_, &judge_, &workload_};
+  Simulation simulation_{&world_, &judge_};
   std::set<HostId> harmed_;          // slow or cut off in this stage
   std::set<HostId> falsely_failed_;  // in this stage
   LargeWorldResult result_;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/node/node.h"
+#include "sim/agents/command.h"
 
 namespace cachalot::sim {
 namespace {
@@ -226,7 +227,7 @@ void MistakeTrial::UpgradeAndRollBack() {
   const auto is_final = [&] {
     return simulation_.judge().configuration(cluster).features == kAllFeatures;
   };
-  const FencingToken job = TakeLock(kFounder, "upgrade job");
+  const FencingToken job = TakeLock("upgrade job");
   const bool is_held = chance_.Happens(Rate::Percent(50));
   if (is_held) SetHold(true);
   for (const bool is_old : {false, true, false}) {
@@ -249,8 +250,7 @@ void MistakeTrial::UpgradeAndRollBack() {
                           .Get({"upgrade job", job}, ClusterTime())
                           .locks.empty(),
                      "a lock outlives an upgrade and a rollback");
-  world_.Submit(kFounder, ReleaseRequest{
-                              .key = "upgrade job", .token = job, .holder = 1});
+  ReleaseLock("upgrade job", job);
 }
 
 // --- What the operator does -------------------------------------------------
@@ -294,14 +294,13 @@ void MistakeTrial::InstallEverywhere(bool is_old) {
 }
 
 void MistakeTrial::SetHold(bool is_held) {
-  const FencingToken token = TakeLock(kFounder, kUpgradeHoldKey);
-  world_.Submit(kFounder,
-                SetValueRequest{kUpgradeHoldKey, token, is_held ? "held" : "",
-                                /*stays=*/true});
-  simulation_.Wait(absl::Seconds(1));
-  world_.Submit(
-      kFounder,
-      ReleaseRequest{.key = kUpgradeHoldKey, .token = token, .holder = 1});
+  const FencingToken token = TakeLock(kUpgradeHoldKey);
+  Command({.operation = LocalOperation::kSetValue,
+           .lock = {.key = kUpgradeHoldKey},
+           .token = token,
+           .value = is_held ? "held" : "",
+           .stays = true});
+  ReleaseLock(kUpgradeHoldKey, token);
 }
 
 void MistakeTrial::WipeAllBut(HostId survivor) {
@@ -331,19 +330,25 @@ std::string MistakeTrial::Store(HostId host) {
   return key;
 }
 
-FencingToken MistakeTrial::TakeLock(HostId host, const std::string& key) {
-  const RequestId request = world_.Submit(
-      host,
-      AcquireRequest{.key = key,
-                     .ttl = absl::Hours(1),
-                     .portable = {.holder = 1, .attempt = world_.steps()}});
-  FencingToken token;
-  simulation_.Await(key + " is granted", kCommandBound, [&] {
-    if (const auto held = world_.node(host)->client().Find(request))
-      token = held->token;
-    return !token.IsNone();
-  });
-  return token;
+FencingToken MistakeTrial::TakeLock(const std::string& key) {
+  return Command({.operation = LocalOperation::kAcquire,
+                  .lock = {.key = key, .ttl = absl::Hours(1)}})
+      .token;
+}
+
+void MistakeTrial::ReleaseLock(const std::string& key, FencingToken token) {
+  Command({.operation = LocalOperation::kRelease,
+           .lock = {.key = key},
+           .token = token});
+}
+
+Answer MistakeTrial::Command(LocalRequest request) {
+  Answer answer =
+      RunCommand(simulation_, run_.clients, kFounder, std::move(request))
+          .answer;
+  simulation_.Demand(answer.outcome == Outcome::kOk,
+                     "a command succeeds: " + answer.text);
+  return answer;
 }
 
 ClusterId MistakeTrial::FindCluster() const {

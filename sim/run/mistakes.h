@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/agent/protocol.h"
+#include "sim/agents/client_world.h"
 #include "sim/clients/simulation.h"
 #include "sim/clients/value_ledger.h"
 #include "sim/clients/workload.h"
@@ -42,6 +44,7 @@ class MistakeTrial : public Workload {
   // The parts of the run, which outlive the trial.
   struct Context {
     Simulation& simulation;
+    ClientWorld& clients;
     ValueLedger& ledger;
     Operator& runbooks;
     Progress& progress;
@@ -72,8 +75,11 @@ class MistakeTrial : public Workload {
   void WipeAllBut(HostId survivor);
   void Recover(HostId survivor);
   std::string Store(HostId host);
-  // Held for the rest of the trial, with or without that member.
-  FencingToken TakeLock(HostId host, const std::string& key);
+  // Held for the rest of the trial, with or without the founder.
+  FencingToken TakeLock(const std::string& key);
+  void ReleaseLock(const std::string& key, FencingToken token);
+  // Demands that the founder carries it out.
+  Answer Command(LocalRequest request);
 
   ClusterId FindCluster() const;
   std::vector<HostId> ShuffledHosts();

@@ -93,6 +93,7 @@ void Parts::ListWorkloads(Shared& shared) {
     shared.ledger = Add<ValueLedger>(choices_, judge_);
   auto* const locks = Add<LockWorkload>(plan_.workload, choices_, judge_);
   shared.clients = Add<ClientWorld>(plan_.agents, choices_, judge_, locks);
+  world_->set_gateway(shared.clients);
   shared.users = Add<RandomUsers>(plan_.users, choices_, world_, judge_,
                                   shared.clients, locks);
   reports_.emplace_back([locks, clients = shared.clients](RunResult& result) {
@@ -110,9 +111,10 @@ void Parts::ListLivenessChecks(Shared& shared) {
                         plan_.recovers_by_itself()},
       simulation_, shared.clients, shared.runbooks);
   auto* const clean_up = Add<CleanUp>(shared.clients, shared.users, progress);
-  GrantMoves* const moves = plan_.agents.has_agents
-                                ? Add<GrantMoves>(simulation_, progress)
-                                : nullptr;
+  GrantMoves* const moves =
+      plan_.agents.has_agents
+          ? Add<GrantMoves>(simulation_, shared.clients, progress)
+          : nullptr;
   if (options.has_drill && plan_.agents.has_agents &&
       plan_.judge.clocks_in_bound) {
     const Delay& scheduling = plan_.world.scheduling;
@@ -149,7 +151,7 @@ void Parts::AddTrial(const Shared& shared) {
                           Add<MistakeTrial>(
                               options, choices_,
                               MistakeTrial::Context{
-                                  *simulation_, *shared.ledger,
+                                  *simulation_, *shared.clients, *shared.ledger,
                                   *shared.runbooks, *shared.progress});
                         },
                         [&](CalmWorld subject) {
@@ -165,6 +167,8 @@ void Parts::AddTrial(const Shared& shared) {
 // Copied disks break the assumptions of all other judges and workloads.
 void Parts::AddDisaster(Disaster disaster) {
   auto* const continuity = Add<Continuity>(judge_);
+  world_->set_gateway(
+      Add<ClientWorld>(plan_.agents, choices_, judge_, nullptr));
   auto* const trial =
       Add<DisasterTrial>(disaster, choices_, simulation_, continuity);
   reports_.emplace_back(

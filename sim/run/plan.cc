@@ -46,6 +46,7 @@ Plan Plan::ForMistakes(const MistakeTrial::Options& mistakes) {
   Plan plan;
   plan.trial = mistakes;
   plan.hosts = MistakeTrial::MakeHosts(mistakes);
+  plan.agents.has_agents = true;
   plan.world.network.datagrams_pass_cuts = false;
   plan.workload.clients_per_host = 1;
   plan.workload.think = absl::Seconds(2);

@@ -402,12 +402,22 @@ std::optional<HostId> World::HostAt(const Address& address) const {
 
 RequestId World::Submit(HostId id, Request request) {
   CHECK(At(id).node.has_value()) << HostName(id) << " does not run";
+  CHECK(gateway_ != nullptr) << "a program needs a Custodian: set a gateway";
+  return gateway_->Submit(*this, id, std::move(request));
+}
+
+void World::Withdraw(HostId id, RequestId request) {
+  if (At(id).node.has_value()) gateway_->Withdraw(*this, id, request);
+}
+
+RequestId World::SubmitToNode(HostId id, Request request) {
+  CHECK(At(id).node.has_value()) << HostName(id) << " does not run";
   const RequestId name(next_request_++);
   Enqueue(id, RequestSubmitted{name, std::move(request)});
   return name;
 }
 
-void World::Withdraw(HostId id, RequestId request) {
+void World::WithdrawFromNode(HostId id, RequestId request) {
   Enqueue(id, RequestWithdrawn{request});
 }
 
@@ -427,7 +437,10 @@ void World::Recover(HostId id) {
   Enqueue(id, RecoveryOrdered{});
 }
 
-std::vector<Notice> World::TakeNotices() { return std::exchange(notices_, {}); }
+std::vector<Notice> World::TakeNotices() {
+  if (gateway_ != nullptr) gateway_->TakeNotices(notices_);
+  return std::exchange(notices_, {});
+}
 
 // --- Time --------------------------------------------------------------------
 
@@ -674,10 +687,11 @@ void World::Perform(HostId id, const Action& action) {
           },
           [&](const SaveState& order) { Save(id, order); },
           [&](const AnswerRequest& answer) {
-            notices_.push_back({id, answer});
+            if (gateway_ == nullptr) notices_.push_back({id, answer});
           },
           [&](const NotifyHolder& notice) {
-            if (notice.anchor.IsNone()) notices_.push_back({id, notice});
+            if (gateway_ == nullptr && notice.anchor.IsNone())
+              notices_.push_back({id, notice});
           },
           [&](const AnnounceStanding& standing) {
             notices_.push_back({id, standing});

@@ -123,6 +123,18 @@ class Watcher {
   virtual void Intervened(const World&, HostId, absl::string_view) {}
 };
 
+// What stands between the program in each process and its node. ClientWorld
+// (sim/agents) implements it with the production Custodian.
+class Gateway {
+ public:
+  virtual ~Gateway() = default;
+
+  virtual RequestId Submit(const World& world, HostId host, Request&& body) = 0;
+  virtual void Withdraw(const World& world, HostId host, RequestId request) = 0;
+  // Appends what the programs were told since the last call.
+  virtual void TakeNotices(std::vector<Notice>& notices) = 0;
+};
+
 // The second driver of the engine: machines with their processes, the network
 // between them, and virtual real time that jumps to whatever is due next. It
 // does for all nodes what io/ does with sockets and files for one; everything
@@ -199,8 +211,15 @@ class World {
 
   // --- Callers ---------------------------------------------------------------
 
+  // Not owned; outlives its use.
+  void set_gateway(Gateway* gateway) { gateway_ = gateway; }
+  // Requests of the program that embeds the member. REQUIRES: a gateway is set.
   RequestId Submit(HostId host, Request request);
   void Withdraw(HostId host, RequestId request);
+  // Only for the gateway, and for tests of a bare node: no program can do this.
+  // The caller must release a revoked lock itself.
+  RequestId SubmitToNode(HostId host, Request request);
+  void WithdrawFromNode(HostId host, RequestId request);
   void Leave(HostId host, LeaveRequested how = {});
   void LeaveNow(HostId host, LeaveRequested how);
   // An administrator says that the cluster is lost (RecoveryOrdered).
@@ -208,7 +227,8 @@ class World {
   void Dissolve(HostId host, ClusterId into) {
     Enqueue(host, DissolutionOrdered{into});
   }
-  // What nodes told their callers since the last call, in order.
+  // What nodes told their callers since the last call. With a gateway, answers
+  // and notices about locks come from it, after the others.
   std::vector<Notice> TakeNotices();
 
   // --- Time ------------------------------------------------------------------
@@ -366,6 +386,7 @@ class World {
   Describer describer_;
   std::vector<Watcher*> watchers_;
   std::vector<Watcher*> listeners_;
+  Gateway* gateway_ = nullptr;
 
   RealInstant now_;
   RealInstant read_at_;

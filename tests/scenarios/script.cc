@@ -272,6 +272,7 @@ absl::Status Script::BuildCluster(const Words& words) {
   clients_->set_embedded_listener(
       [this](const Notice& notice) { HandleNotice(notice); });
   world_->AddWatcher(clients_.get());
+  world_->set_gateway(clients_.get());
 
   NodeOptions& node = host_options_.node;
   node.lease.session_ttl = Span(Option(words, "session_ttl", "5s"));
@@ -389,7 +390,7 @@ absl::Status Script::DoToHost(const Words& words) {
   } else if (words[0] == "leave") {
     world_->Leave(*host, {.is_forced = Has(words, "force")});
   } else if (words[0] == "withdraw") {
-    clients_->WithdrawEmbedded(*world_, *host, asked_[*host].request);
+    world_->Withdraw(*host, asked_[*host].request);
   } else if (words[0] == "many" && words.size() >= 3) {
     return AskMany(*host, Number(words[2]), Span(Option(words, "ttl", "1h")));
   } else {
@@ -491,11 +492,10 @@ void Script::Submit(HostId host, Request request) {
   std::string key;
   if (auto* acquire = std::get_if<AcquireRequest>(&request)) key = acquire->key;
   Write(world_->now(), NameCaller(host), "< " + Describer::Describe(request));
-  const RequestId id =
-      applications_.contains(host)
-          ? clients_->Find(applications_[host])
-                ->Submit(*world_, std::move(request))
-          : clients_->SubmitEmbedded(*world_, host, std::move(request));
+  const RequestId id = applications_.contains(host)
+                           ? clients_->Find(applications_[host])
+                                 ->Submit(*world_, std::move(request))
+                           : world_->Submit(host, std::move(request));
   asked_[host] = Asked{.request = id, .answer = std::nullopt};
   if (!key.empty()) keys_[{host, id}] = key;
 }
@@ -505,7 +505,7 @@ bool Script::RunNext(RealInstant end) {
   if (std::min(due, world_->NextDue()) > end) return false;
   if (world_->NextDue() < due) {
     world_->RunNext();
-    world_->TakeNotices();  // the Custodians have heard them
+    world_->TakeNotices();  // the listener has heard them
   } else {
     world_->PassTime(std::max(due, world_->now()));
     clients_->RunNext(*world_);

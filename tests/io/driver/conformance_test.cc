@@ -59,7 +59,7 @@ class Simulated : public Cluster, private sim::Watcher {
     }
   }
   Asked Submit(size_t node, Request request) override {
-    return {node, world_.Submit(sim::HostId(node + 1), request)};
+    return {node, world_.SubmitToNode(sim::HostId(node + 1), request)};
   }
   void Run() override { world_.RunNext(); }
 

@@ -79,7 +79,7 @@ class JudgeTest : public testing::Test {
     acquire.key = std::move(key);
     acquire.ttl = ttl;
     acquire.wait = absl::Seconds(5);
-    last_ = world_.Submit(host, std::move(acquire));
+    last_ = world_.SubmitToNode(host, std::move(acquire));
     Run(absl::Seconds(1));
     const std::optional<Answer> answer = Take(last_);
     return answer.has_value() ? answer->token : FencingToken();
@@ -133,9 +133,9 @@ TEST_F(JudgeTest, HasNothingToSayOfACorrectWorldAndCountsWhatItSaw) {
   second.key = "a";
   second.ttl = absl::Seconds(2);
   second.wait = absl::Seconds(5);
-  world_.Submit(hosts_[1], second);
+  world_.SubmitToNode(hosts_[1], second);
   Run(absl::Milliseconds(200));
-  world_.Submit(kFirst, ReleaseRequest{"a", token});
+  world_.SubmitToNode(kFirst, ReleaseRequest{"a", token});
   Run(absl::Milliseconds(200));
   world_.Crash(hosts_[1]);
   Run(absl::Seconds(10));

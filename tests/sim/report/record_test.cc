@@ -56,7 +56,7 @@ class RecordTest : public testing::Test {
     request.key = "door";
     request.ttl = ttl;
     request.wait = absl::Seconds(5);
-    world_->Submit(host, request);
+    world_->SubmitToNode(host, request);
   }
 
   // False for messages that may still be in flight at the end.

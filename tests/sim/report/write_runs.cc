@@ -83,9 +83,11 @@ Recording RecordHostileKeys() {
   options.node.bootstrap = true;
   const HostId host = world.AddHost(options);
   world.Start(host);
-  world.Submit(host, Wish("</script><script>document.title='broken'</script>"));
-  world.Submit(host, Wish("<img src=x onerror=\"document.title='broken'\">"));
-  world.Submit(host, Wish("\xff\xfe{{script}}\xe2\x80\xa8\"'\\&lt;"));
+  world.SubmitToNode(host,
+                     Wish("</script><script>document.title='broken'</script>"));
+  world.SubmitToNode(host,
+                     Wish("<img src=x onerror=\"document.title='broken'\">"));
+  world.SubmitToNode(host, Wish("\xff\xfe{{script}}\xe2\x80\xa8\"'\\&lt;"));
   while (world.NextDue() < RealInstant() + absl::Seconds(3)) world.RunNext();
   Recording recording = recorder.Take();
   recording.heading.title = "<b>Hostile</b>";
