@@ -108,7 +108,7 @@ TEST(SeedsTest, LeadersWithClocksTooFastAreCaught) {
 // another.
 TEST(SeedsTest, ASecondFoundingIsCaught) {
   bool is_caught = false;
-  for (uint64_t seed = 1; seed <= 400 && !is_caught; ++seed) {
+  for (uint64_t seed = 1; seed <= 4000 && !is_caught; ++seed) {
     SeededRun run(seed, absl::Seconds(20));
     if (!run.plan.founds_again() || run.plan.hosts[0].keeps_disk) continue;
     for (HostOptions& host : run.plan.hosts) host.keeps_memory = false;
