@@ -32,7 +32,7 @@ Need NeedToHold(absl::string_view key) {
   // An anchor stands for all locks that can be attached to it.
   if (const auto scope = ScopeOfAnchor(key))
     return {Right::kAcquire, {absl::StrCat(*scope), true}};
-  return {Right::kAcquire, {std::string(key)}};
+  return {Right::kAcquire, {absl::StrCat(key)}};
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ std::vector<Need> NeedsOf(const ClientRequest& request) {
     return hold(grant->also);
   if (request.is<PassLock>()) return hold({});
   if (request.is<GetRequest, VerifyToken, ListWaitersRequest>())
-    return {{Right::kRead, {std::string(key)}}};
+    return {{Right::kRead, {absl::StrCat(key)}}};
   if (const auto* const watch = request.as<WatchRequest>())
     return {{Right::kRead, {watch->key, watch->is_prefix}}};
   if (const auto* const list = request.as<ListLocksRequest>())
@@ -64,7 +64,8 @@ std::vector<Need> NeedsOf(const ClientRequest& request) {
     if (!backup->with_values) return {};
     return {{Right::kRead, {"", true}}};
   }
-  if (request.is<RevokeRequest>()) return {{Right::kForce, {std::string(key)}}};
+  if (request.is<RevokeRequest>())
+    return {{Right::kForce, {absl::StrCat(key)}}};
   // Each lock of a batch is a request of its own.
   if (request.is<RenewBatch, AwaitNotices, WithdrawWait, ListMembersRequest,
                  StatusRequest>()) {

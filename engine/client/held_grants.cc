@@ -163,7 +163,7 @@ void HeldGrants::Lose(ClientCore& core, FencingToken token, LossReason reason,
                         .token = grant.token,
                         .belief = Belief::kLost,
                         .reason = reason,
-                        .text = std::string(text)};
+                        .text = {text.begin(), text.end()}};
   }));
   timers_.Erase({grant.next_check, token});
   grants_.erase(found);

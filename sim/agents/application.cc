@@ -25,7 +25,7 @@ void NoteStrayRelease(const Application::Witnesses& witnesses,
     if (agent.cluster.IsNone() || cluster == agent.cluster) continue;
     const LockTable& table = witnesses.judge->table(cluster);
     const Answer held =
-        table.Get({std::string(request.key()), request.token()}, table.time());
+        table.Get({absl::StrCat(request.key()), request.token()}, table.time());
     for (const LockInfo& lock : held.locks) {
       if (lock.holder_name == agent.member_name)
         witnesses.answers->NoteOutOfReach(lock.owner);

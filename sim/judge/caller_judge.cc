@@ -114,7 +114,7 @@ void CallerJudge::NoteAnswer(JudgedStep& step, const AnswerRequest& answer) {
 void CallerJudge::NoteGrant(JudgedStep& step, const AnswerRequest& answer,
                             Acquiring asked) {
   const ProcessRecord& process = step.process;
-  auto& [key, demand, holding, also, portable] = asked;
+  auto [key, demand, holding, also, portable] = std::move(asked);
   ++step.evidence.counters.grants_told;
   if (!demand.IsPlain()) ++step.evidence.counters.shared_grants_told;
   const FencingToken& token = answer.answer.token;
