@@ -317,7 +317,8 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
   End(call);
   ClientConnection* const client = clients_.Find(call.connection);
   if (client != nullptr && call.is_wait()) client->waits.Erase(call.to.id);
-  const bool takes_back = call.takes_back;
+  // The call may go on with another request, which is an ordinary one.
+  const bool takes_back = std::exchange(call.takes_back, false);
   const ConnectionId lifeline = call.lifeline;
   if (takes_back) OnTakenBack(now, request, call, answer);
   switch (call.kind) {

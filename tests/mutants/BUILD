@@ -839,6 +839,10 @@ mutants(
                 "job_found_by_reading_every_process",
             ],
         },
+        "//tests/engine/agent:attached_locks_test": {
+            "//engine/agent:custodian.cc": ["moved_lock_is_no_longer_portable"],
+            "//engine/agent:custodian_shared.cc": ["expiry_reported_as_a_move"],
+        },
         "//tests/engine/agent:custodian_test": {
             "//engine/agent:custodian_shared.cc": ["shared_lease_promised_as_its_anchor"],
             "//engine/agent:custodian.cc": [

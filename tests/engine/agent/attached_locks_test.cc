@@ -163,6 +163,26 @@ TEST_F(AttachedLocksTest, ALockThatLeavesAValidLeaseHasMoved) {
   EXPECT_EQ(custodian_.changes().back().reason, LossReason::kMoved);
 }
 
+TEST_F(AttachedLocksTest, ALockThatReturnsAfterAnOvertakenMoveStaysPortable) {
+  Share();
+  Send(kOwn, {.operation = kRenew,
+              .lock = {.key = "key", .ttl = kLease},
+              .token = kLock,
+              .secret = 7});
+  DepartAfter(absl::ZeroDuration());
+  for (int move = 0; move < 2; ++move) {
+    ASSERT_EQ(Last<AcquireRequest>().portable.resumes, kLock);
+    Answer moved = {.outcome = Outcome::kOk,
+                    .token = kLock,
+                    .lease_end = now_.fast + kLease};
+    moved.is_portable = true;
+    Reply(std::move(moved));
+  }
+  Send(kOwn,
+       {.operation = kRelease, .lock = {"key"}, .token = kLock, .secret = 7});
+  EXPECT_NE(Last<ReleaseRequest>().holder, 0);
+}
+
 TEST_F(AttachedLocksTest, AnOldLeaderIsAskedAgainAtTheNextRenewal) {
   TakeOver();
   Reply({.outcome = Outcome::kOk, .locks = {{kAnchorKey, kAnchor}}});
