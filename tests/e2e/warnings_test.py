@@ -56,6 +56,7 @@ class WarningsTest(unittest.TestCase):
         agent.start()
         await_true("the start", lambda: "allow nothing" in agent.run("status").stdout)
         self.assertIn("access denied", agent.run("try", "k").stdout)
+        self.assertIn(" read *", agent.run("snapshot", "save", f"{rules}.backup").stderr)
         self.assertEqual(run(PROGRAM, "access", "check", rules).returncode, 2)
 
     def test_what_cannot_be_undone_is_logged(self):

@@ -149,7 +149,11 @@ absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
     values = KeptValues();
   } else if (is_old || agent.outage.kind != Outage::Kind::kMajorityLost) {
     const auto index = ReadLeaderPosition(**client, options.timeout);
-    values = index.ok() ? ReadStayingValues(**client, options) : index.status();
+    // After a denial the list is denied too, and names the rule that suffices.
+    values = absl::IsUnavailable(index.status())
+                 ? index.status()
+                 : ReadStayingValues(**client, options);
+    if (values.ok() && !index.ok()) values = index.status();
     position = {
         .last_term = agent.role == MemberRole::kMember ? Term() : agent.term,
         .configured_at = index.value_or(LogIndex())};
