@@ -424,6 +424,7 @@ void RequestRouter::FlushKeepAlives(NodeCore& core) {
 
 void RequestRouter::ProposeAll(NodeCore& core) {
   if (!MayPropose(core)) return;  // they wait
+  pending_.DropCopies(core, proposals_);
   DropCommandsOfKicked(core);
   AdmitLongSessions(core);
   FlushProposals(core);
@@ -528,7 +529,8 @@ void RequestRouter::FlushProposals(NodeCore& core) {
       [](const LockCommand& command) { return EncodedSizeMax(command); },
       entry_bytes,
       [&](absl::Span<LockCommand> batch) {
-        core.consensus.Propose(core.now.slow, EncodeCommands(batch));
+        if (core.consensus.Propose(core.now.slow, EncodeCommands(batch)))
+          pending_.NoteAppended(core, batch);
       });
 }
 

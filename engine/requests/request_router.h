@@ -7,6 +7,7 @@
 #include "absl/container/btree_map.h"
 #include "engine/core/node_core.h"
 #include "engine/requests/leader_path.h"
+#include "engine/requests/pending_commands.h"
 
 namespace cachalot {
 
@@ -82,6 +83,7 @@ class RequestRouter {
   std::vector<LockCommand> proposals_;
   Forward forward_;
   absl::btree_map<NodeId, Replies> replies_;
+  PendingCommands pending_;
 };
 
 }  // namespace cachalot

@@ -923,7 +923,10 @@ mutants(
             "//engine/core:node_core.cc": ["last_vote_left_to_a_silent_voter"],
         },
         "//tests/engine/node:request_router_test": {
-            "//engine/requests:request_router.cc": ["quiet_watch_doubts_the_leader"],
+            "//engine/requests:request_router.cc": [
+                "every_copy_appended",
+                "quiet_watch_doubts_the_leader",
+            ],
         },
         "//tests/engine/locks:lock_table_property_test": {
             "//engine/locks:lock.cc": ["lock_encoded_after_it_has_changed"],

@@ -32,6 +32,26 @@ TEST_F(RequestRouterTest, ProposesOnlyTheSendersOwnCommands) {
   EXPECT_EQ(core_.stats.impersonations, 1);
 }
 
+TEST_F(RequestRouterTest, RetransmissionsDoNotLengthenASlowLog) {
+  const auto appends = [this](NodeId node, uint64_t sequence) {
+    const LogIndex before = core_.consensus.last_index();
+    Pass(core_.options.lease.retry_min);
+    router_.Propose(Release{
+        .session = {node, 1}, .sequence = Sequence(sequence), .key = "k"});
+    router_.FlushRequests(core_);
+    return core_.consensus.last_index() > before;
+  };
+  Lead({2, 3});
+  EXPECT_TRUE(appends(kOther, 1));
+  EXPECT_TRUE(appends(kOther, 2));
+  EXPECT_FALSE(appends(kOther, 2));
+  EXPECT_TRUE(appends(kSelf, 2));
+  EXPECT_FALSE(appends(kOther, 2));
+  // The reply may have been lost.
+  Commit();
+  EXPECT_TRUE(appends(kOther, 2));
+}
+
 TEST_F(RequestRouterTest, AFollowerRedirectsCommands) {
   Join();
   Forward forward;
