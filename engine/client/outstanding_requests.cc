@@ -96,7 +96,7 @@ void OutstandingRequests::Abandon(ClientCore& core, FastInstant now,
   }
   if (!request.was_sent()) return Finish(request.sequence);
   acquires_.Erase(request.caller.request);
-  request.caller = {.deadline = request.caller.deadline};
+  request.caller = {};
   // It no longer holds back FirstOutstanding(), so that the lock table has room
   // for the Withdraw, however many requests lie between the two.
   request.is_abandoned = true;
@@ -287,6 +287,7 @@ void OutstandingRequests::CheckInvariants() const {
           request.is_abandoned);
     if (request.is_abandoned) {
       CHECK(!request.caller.is_waiting());
+      CHECK(request.caller.deadline == FastInstant::Never());
       CHECK(request.next_send == FastInstant::Never());
     } else if (request.confirms != nullptr ||
                std::holds_alternative<Acquire>(request.command)) {

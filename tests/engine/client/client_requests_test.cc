@@ -276,6 +276,17 @@ TEST(RequestTest, AWithdrawalIsSentUntilItIsAnswered) {
   EXPECT_GE(lone.CountOf<Withdraw>(), 5u);
 }
 
+TEST(RequestTest, TheEndOfAWithdrawnWaitCausesNoSecondWithdrawal) {
+  LoneClient lone;
+  lone.Open();
+  lone.Withdraw(lone.Wait("k", absl::Seconds(1)));
+  const Sequence first = lone.Sent<Withdraw>()->sequence;
+  for (int i = 0; i < 100; ++i) {
+    lone.Pass(absl::Milliseconds(50));
+    ASSERT_EQ(lone.Sent<Withdraw>()->sequence, first);
+  }
+}
+
 TEST(RequestTest, WithdrawnBeforeItIsSentItNeverIs) {
   LoneClient lone;
   lone.Join();
