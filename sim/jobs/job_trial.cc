@@ -1,10 +1,7 @@
 #include "sim/jobs/job_trial.h"
 
 #include <algorithm>
-#include <utility>
-#include <variant>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/types/backup.h"
 
@@ -12,27 +9,11 @@ namespace cachalot::sim {
 namespace {
 
 constexpr absl::Duration kLookInterval = absl::Milliseconds(100);
-constexpr absl::Duration kAwaitInterval = absl::Milliseconds(5);
-constexpr absl::Duration kPromptBound = absl::Milliseconds(300);
+constexpr absl::Duration kAwaitInterval = JobStage::kAwaitInterval;
+constexpr absl::Duration kPromptBound = JobStage::kPromptBound;
 constexpr absl::Duration kFailoverBound = absl::Seconds(3);
 constexpr absl::Duration kSkewMax = absl::Milliseconds(20);
-// Only a trigger runs it.
 constexpr char kManualJob[] = "manual";
-
-CronSchedule Every(absl::Duration interval) {
-  return CronSchedule::Parse("@every " + absl::FormatDuration(interval))
-      .value();
-}
-
-std::string StatusKey(const std::string& job) {
-  return absl::StrCat(kCronPrefix, job, kJobStatusSuffix);
-}
-
-std::vector<HostId> ListHosts(const World& world) {
-  std::vector<HostId> hosts;
-  for (const HostId host : world.hosts()) hosts.push_back(host);
-  return hosts;
-}
 
 }  // namespace
 
@@ -42,22 +23,18 @@ JobTrial::JobTrial(ChoiceSource* choices, Simulation* simulation,
       world_(simulation->world()),
       clients_(*clients),
       choices_(choices),
+      stage_(choices, simulation, clients),
       chance_(choices, "job-trial") {}
 
 void JobTrial::Start(Simulation& /*simulation*/) {
   simulation_.set_subject("a job trial");
-  simulation_.Wait(absl::Seconds(10));  // the cluster has all its voters
-  operator_ = clients_.Launch({.agents = ListHosts(world_)});
-  clients_.Find(operator_)->set_listener([this](const Notice& notice) {
-    if (const auto* const answered = std::get_if<AnswerRequest>(&notice.what))
-      answer_ = answered->answer;
-  });
+  stage_.Open();
   DrawJobs();
-  runners_.resize(2 + chance_.Below(2));
-  for (size_t place = 0; place < runners_.size(); ++place) StartRunner(place);
+  runner_count_ = 2 + chance_.Below(2);
+  for (size_t place = 0; place < runner_count_; ++place) StartRunner(place);
   RunWithoutFaults();
-  habits_.duration.tail = Rate::Percent(20);
-  habits_.duration.tail_max = absl::Seconds(4);
+  stage_.habits().duration.tail = Rate::Percent(20);
+  stage_.habits().duration.tail_max = absl::Seconds(4);
   std::vector<void (JobTrial::*)()> episodes = {
       &JobTrial::GiveOrders,     &JobTrial::FailAnAgent, &JobTrial::FailAnAgent,
       &JobTrial::SlowDownLinks,  &JobTrial::FailARunner, &JobTrial::SetAClock,
@@ -70,8 +47,7 @@ void JobTrial::Start(Simulation& /*simulation*/) {
     if (!simulation_.has_failed()) (this->*episode)();
   }
   StopAll();
-  runners_.clear();
-  clients_.Kill(world_, operator_);
+  stage_.Close();
 }
 
 void JobTrial::DrawJobs() {
@@ -95,36 +71,20 @@ void JobTrial::DrawJobs() {
 }
 
 void JobTrial::StartRunner(size_t place) {
-  Chance chance(choices_, "job-runner", ++started_runners_);
-  const auto rate = chance.Around0(-100, 100);
-  ApplicationOptions options = {
-      .clock = Clock(chance.Between(int64_t{0}, int64_t{1} << 50), rate),
-      .agents = ListHosts(world_)};
-  chance.Shuffle(options.agents);
-  if (chance.Happens(Rate::Percent(50))) options.home = options.agents.front();
-  runners_[place].reset();
-  runners_[place] = std::make_unique<RunnerProcess>(
-      RunnerProcess::Shared{world_, simulation_.judge(), clients_, runs_,
-                            habits_},
-      absl::StrCat("host", place), options,
-      Chance(choices_, "job-runs", started_runners_));
-  runners_[place]->SetClockError(
-      chance.Between(absl::ZeroDuration(), kSkewMax));
-  ConfigureRunner(place);
+  stage_.StartRunner(place, ListJobs(), kSkewMax);
 }
 
-void JobTrial::ConfigureRunner(size_t place) {
-  std::vector<JobOptions> jobs = {
-      {kManualJob, CronSchedule::Parse("0 0 1 7 *").value(), {.ttl = ttl_}}};
+std::vector<JobOptions> JobTrial::ListJobs() const {
+  std::vector<JobOptions> jobs = {{kManualJob, OnDemand(), {.ttl = ttl_}}};
   for (const Job& job : jobs_) jobs.push_back(job.options);
-  runners_[place]->Configure(jobs);
+  return jobs;
 }
 
 // --- Without faults ----------------------------------------------------------
 
 void JobTrial::RunWithoutFaults() {
   simulation_.Wait(absl::Seconds(1));
-  const absl::Time from = WallAt(world_.now());
+  const absl::Time from = stage_.wall();
   simulation_.Wait(absl::Seconds(8));
   for (const Job& job : jobs_) {
     for (absl::Time tick = job.options.schedule.After(from);
@@ -138,14 +98,14 @@ void JobTrial::DemandTick(const Job& job, absl::Time tick) {
   const JobPolicy& policy = job.options.policy;
   absl::Time due = tick + job.options.delay();
   const SimulatedRun* last = nullptr;
-  for (const SimulatedRun& run : runs_.RunsOf(job.options.name)) {
+  for (const SimulatedRun& run : stage_.judge().RunsOf(job.options.name)) {
     if (run.order.tick != tick) continue;
-    const absl::Duration delay = WallAt(run.start) - due;
+    const absl::Duration delay = stage_.WallAt(run.start) - due;
     simulation_.Demand(-2 * kSkewMax <= delay && delay <= kPromptBound,
                        "a run starts when it is due");
     simulation_.Demand(last == nullptr || last->host != run.host,
                        "a retry runs on another host");
-    due = WallAt(run.CommandEnd()) + policy.retry_delay;
+    due = stage_.WallAt(run.CommandEnd()) + policy.retry_delay;
     last = &run;
   }
   simulation_.Demand(last != nullptr, "each tick runs");
@@ -159,37 +119,34 @@ void JobTrial::DemandTraces(absl::Time from) {
   const CronSchedule shared = Every(absl::Seconds(2));
   for (const Job& job : jobs_) {
     for (absl::Time tick = shared.After(from);
-         tick < WallAt(world_.now()) && !simulation_.has_failed();
+         tick < stage_.wall() && !simulation_.has_failed();
          tick = shared.After(tick)) {
-      simulation_.Complain(runs_.CheckTrace(job.options.name, tick));
+      simulation_.Complain(stage_.judge().CheckTrace(job.options.name, tick));
     }
   }
 }
 
 void JobTrial::GiveOrders() {
-  const size_t manual_runs = runs_.RunsOf(kManualJob).size();
-  runs_.NoteTrigger(kManualJob);
-  Order(kManualJob, [this](JobStatus& status) {
-    status.triggered_at = WallAt(world_.now());
-  });
+  const size_t manual_runs = stage_.judge().RunsOf(kManualJob).size();
+  stage_.Trigger(kManualJob);
   simulation_.Await(
       "a triggered job starts", {absl::Seconds(1), kAwaitInterval},
-      [&] { return runs_.RunsOf(kManualJob).size() > manual_runs; });
+      [&] { return stage_.judge().RunsOf(kManualJob).size() > manual_runs; });
 
   const Job& job = jobs_.front();
-  const JobJudge::Runs& runs = runs_.RunsOf(job.options.name);
-  Order(job.options.name,
-        [this](JobStatus& status) { status.Retire(WallAt(world_.now())); });
+  const JobJudge::Runs& runs = stage_.judge().RunsOf(job.options.name);
+  stage_.Order(job.options.name,
+               [this](JobStatus& status) { status.Retire(stage_.wall()); });
   const size_t count = runs.size();
   // The ticks of the retirement stay unrun if no runner sees them pass.
   const bool stops_runners = chance_.Happens(Rate::Percent(50));
   if (stops_runners) StopAll();
   simulation_.Wait(absl::Seconds(5));
   simulation_.Demand(runs.size() == count, "a retired job does not run");
-  const absl::Time resumed_at = WallAt(world_.now());
-  Order(job.options.name,
-        [&](JobStatus& status) { status.Resume(resumed_at); });
-  for (size_t i = 0; stops_runners && i < runners_.size(); ++i) StartRunner(i);
+  const absl::Time resumed_at = stage_.wall();
+  stage_.Order(job.options.name,
+               [&](JobStatus& status) { status.Resume(resumed_at); });
+  for (size_t i = 0; stops_runners && i < runner_count_; ++i) StartRunner(i);
   if (!simulation_.Await("a resumed job runs",
                          {job.interval + kFailoverBound, kAwaitInterval},
                          [&] { return runs.size() > count; })) {
@@ -238,13 +195,13 @@ void JobTrial::SlowDownLinks() {
 }
 
 void JobTrial::FailARunner() {
-  const size_t place = chance_.Below(runners_.size());
+  const size_t place = chance_.Below(runner_count_);
   const absl::Duration time = LongBound() + absl::Seconds(4);
   if (chance_.Happens(Rate::Percent(50))) {
-    runners_[place]->Pause(time);
+    stage_.runner(place).Pause(time);
     Observe("a runner is stopped", time, LongBound());
   } else {
-    runners_[place].reset();
+    stage_.KillRunner(place);
     Observe("a runner is killed", time, LongBound());
     StartRunner(place);
   }
@@ -253,7 +210,7 @@ void JobTrial::FailARunner() {
 
 // A clock that stays ahead for longer than a lease stops the job (J4).
 void JobTrial::SetAClock() {
-  RunnerProcess& runner = *runners_[chance_.Below(runners_.size())];
+  RunnerProcess& runner = stage_.runner(chance_.Below(runner_count_));
   const absl::Duration step = chance_.Between(absl::Minutes(1), absl::Hours(2));
   if (chance_.Happens(Rate::Percent(50))) {
     runner.SetClockError(step);
@@ -267,35 +224,35 @@ void JobTrial::SetAClock() {
 }
 
 void JobTrial::RestartARunner() {
-  const absl::Time from = WallAt(world_.now());
-  const size_t place = chance_.Below(runners_.size());
+  const absl::Time from = stage_.wall();
+  const size_t place = chance_.Below(runner_count_);
   const absl::Duration drain = absl::Seconds(chance_.Below(3));
-  runners_[place]->Stop(drain);
+  stage_.runner(place).Stop(drain);
   simulation_.Await("a runner ends after its drain",
                     {drain + kPromptBound, kAwaitInterval},
-                    [&] { return runners_[place]->has_ended(); });
+                    [&] { return stage_.runner(place).has_ended(); });
   Observe("a runner has drained", absl::Seconds(6), kFailoverBound);
   DemandTraces(from);
   StartRunner(place);
 }
 
 void JobTrial::Reload() {
-  const absl::Time from = WallAt(world_.now());
+  const absl::Time from = stage_.wall();
   Job& job = jobs_.front();
   job.interval = absl::Seconds(3) - job.interval;
   job.options.schedule = Every(job.interval);
-  for (size_t place = 0; place < runners_.size(); ++place) {
-    if (chance_.Happens(Rate::Percent(50))) runners_[place]->Configure({});
+  for (size_t place = 0; place < runner_count_; ++place) {
+    if (chance_.Happens(Rate::Percent(50))) stage_.runner(place).Configure({});
     simulation_.Wait(chance_.Between(absl::ZeroDuration(), absl::Seconds(2)));
-    ConfigureRunner(place);
+    stage_.runner(place).Configure(ListJobs());
   }
   Observe("the jobs are reloaded", absl::Seconds(6), kFailoverBound);
   DemandTraces(from);
 }
 
 void JobTrial::Revoke() {
-  Ask(RevokeRequest{.key = kCronPrefix + jobs_.front().options.name,
-                    .reason = "simulated"});
+  stage_.Ask(RevokeRequest{.key = kCronPrefix + jobs_.front().options.name,
+                           .reason = "simulated"});
   Observe("a lock is revoked", absl::Seconds(6), kFailoverBound);
 }
 
@@ -310,30 +267,27 @@ void JobTrial::RunStorm() {
   });
   for (int round = 0; round < 15 && !simulation_.has_failed(); ++round) {
     chance_.BeginItem();
-    const size_t place = chance_.Below(runners_.size());
+    const size_t place = chance_.Below(runner_count_);
     const HostId host = chance_.Pick(ListHosts(world_));
     const uint64_t fault = chance_.Below(5);
     if (fault == 0) StartRunner(place);
     if (fault == 1)
-      runners_[place]->Pause(
+      stage_.runner(place).Pause(
           chance_.Between(absl::ZeroDuration(), ttl_ * 3 / 2));
     if (fault == 2) world_.Pause(host);
     if (fault == 3)
-      runners_[place]->SetClockError(
+      stage_.runner(place).SetClockError(
           chance_.Between(-absl::Seconds(2), absl::Seconds(2)));
     if (fault == 4) {
       const std::string& job = chance_.Pick(jobs_).options.name;
-      runs_.NoteTrigger(job);
-      Order(job, [this](JobStatus& status) {
-        status.triggered_at = WallAt(world_.now());
-      });
+      stage_.Trigger(job);
     }
     simulation_.Wait(chance_.Between(absl::ZeroDuration(), absl::Seconds(3)));
     if (fault == 2) world_.Resume(host);
   }
   clients_.set_misfortune(nullptr);
-  for (const auto& runner : runners_)
-    runner->SetClockError(absl::ZeroDuration());
+  for (size_t place = 0; place < runner_count_; ++place)
+    stage_.runner(place).SetClockError(absl::ZeroDuration());
   simulation_.Wait(ttl_ * 3 / 2);
   Recover();
 }
@@ -343,20 +297,10 @@ void JobTrial::Recover() {
 }
 
 void JobTrial::StopAll() {
-  for (const auto& runner : runners_) runner->Stop(absl::Seconds(5));
-  if (!simulation_.Await(
-          "all runners end", {absl::Seconds(8), kAwaitInterval}, [this] {
-            return absl::c_all_of(runners_, [](const auto& runner) {
-              return runner->has_ended();
-            });
-          })) {
-    return;
-  }
+  if (!stage_.StopRunners()) return;
   for (const Job& job : jobs_) {
-    const Answer stored = Ask(GetRequest{.key = StatusKey(job.options.name)});
-    const JobStatus status =
-        JobStatus::Parse(stored.values.empty() ? "" : stored.values.front());
-    const JobJudge::Runs& runs = runs_.RunsOf(job.options.name);
+    const JobStatus status = stage_.ReadStatus(job.options.name);
+    const JobJudge::Runs& runs = stage_.judge().RunsOf(job.options.name);
     const JobRun* const last = status.last();
     simulation_.Demand(last != nullptr && !status.current.has_value() &&
                            !runs.empty() &&
@@ -377,7 +321,7 @@ void JobTrial::Observe(absl::string_view fault, absl::Duration time,
   while (!simulation_.has_failed() && world_.now() < began + time) {
     simulation_.Wait(kLookInterval);
     for (const Job& job : jobs_) {
-      const JobJudge::Runs& runs = runs_.RunsOf(job.options.name);
+      const JobJudge::Runs& runs = stage_.judge().RunsOf(job.options.name);
       const RealInstant busy_until =
           runs.empty() ? began : std::max(began, runs.back().CommandEnd());
       if (world_.now() <= busy_until + job.interval + bound) continue;
@@ -386,32 +330,6 @@ void JobTrial::Observe(absl::string_view fault, absl::Duration time,
                               absl::FormatDuration(bound), " when ", fault));
     }
   }
-}
-
-void JobTrial::Order(const std::string& job,
-                     absl::FunctionRef<void(JobStatus&)> change) {
-  const std::string key = StatusKey(job);
-  const Answer grant = Ask(AcquireRequest{
-      .key = key, .ttl = kJobStatusTtl, .wait = 2 * kJobStatusTtl});
-  if (grant.outcome != Outcome::kOk) return;
-  JobStatus status =
-      JobStatus::Parse(grant.values.empty() ? "" : grant.values.front());
-  change(status);
-  Ask(SetValueRequest{key, grant.token, status.ToString(), /*stays=*/true});
-  Ask(ReleaseRequest{key, grant.token});
-}
-
-Answer JobTrial::Ask(Request request) {
-  answer_.reset();
-  clients_.Find(operator_)->Submit(world_, std::move(request));
-  simulation_.Await("an operator gets an answer",
-                    {absl::Minutes(1), kAwaitInterval},
-                    [this] { return answer_.has_value(); });
-  return answer_.value_or(Answer());
-}
-
-absl::Time JobTrial::WallAt(RealInstant at) const {
-  return world_.wall_time() + RunnerProcess::kWallLead + (at - world_.now());
 }
 
 }  // namespace cachalot::sim

@@ -2,20 +2,14 @@
 #define SIM_JOBS_JOB_TRIAL_H_
 
 #include <cstddef>
-#include <cstdint>
-#include <memory>
-#include <optional>
-#include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/jobs/job_status.h"
+#include "engine/jobs/job_options.h"
 #include "sim/clients/simulation.h"
 #include "sim/clients/workload.h"
-#include "sim/jobs/job_judge.h"
-#include "sim/jobs/runner_process.h"
+#include "sim/jobs/job_stage.h"
 
 namespace cachalot::sim {
 
@@ -39,7 +33,7 @@ class JobTrial : public Workload {
 
   void DrawJobs();
   void StartRunner(size_t place);
-  void ConfigureRunner(size_t place);
+  std::vector<JobOptions> ListJobs() const;
   void RunWithoutFaults();
   void DemandTick(const Job& job, absl::Time tick);
   void DemandTraces(absl::Time from);
@@ -58,26 +52,17 @@ class JobTrial : public Workload {
   void Observe(absl::string_view fault, absl::Duration time,
                absl::Duration bound);
   void Recover();
-  // As `cachalot jobs` does.
-  void Order(const std::string& job,
-             absl::FunctionRef<void(JobStatus&)> change);
-  Answer Ask(Request request);
-  absl::Time WallAt(RealInstant at) const;
   absl::Duration LongBound() const { return 2 * ttl_ + absl::Seconds(3); }
 
   Simulation& simulation_;
   World& world_;
   ClientWorld& clients_;
   ChoiceSource* const choices_;
+  JobStage stage_;
   Chance chance_;
-  JobJudge runs_;
-  RunHabits habits_;
   absl::Duration ttl_;
   std::vector<Job> jobs_;
-  std::vector<std::unique_ptr<RunnerProcess>> runners_;
-  uint64_t started_runners_ = 0;
-  ApplicationId operator_;
-  std::optional<Answer> answer_;  // for the operator
+  size_t runner_count_ = 0;
 };
 
 }  // namespace cachalot::sim
