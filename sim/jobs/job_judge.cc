@@ -1,5 +1,6 @@
 #include "sim/jobs/job_judge.h"
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace cachalot::sim {
@@ -38,6 +39,28 @@ Complaint JobJudge::Check(const SimulatedRun& run, const JobPolicy& policy) {
   if (order.is_triggered && order.attempt == 1 && triggers_left <= 0)
     return complain("starts without a trigger");
   return std::nullopt;
+}
+
+void JobJudge::NoteMessage(const JobMessage& message) {
+  logs_[message.job].push_back(message);
+  if (message.drop.has_value()) drops_[message.job].push_back(*message.drop);
+}
+
+uint64_t JobJudge::CountLines(const std::string& job, absl::string_view part) {
+  uint64_t count = 0;
+  for (const JobMessage& line : logs_[job]) {
+    if (absl::StrContains(line.text, part)) ++count;
+  }
+  return count;
+}
+
+uint64_t JobJudge::CountDropped(const std::string& job,
+                                absl::string_view reason) {
+  uint64_t count = 0;
+  for (const JobDrop& drop : drops_[job]) {
+    if (drop.reason == reason) count += drop.count;
+  }
+  return count;
 }
 
 Complaint JobJudge::CheckTrace(const std::string& job, absl::Time tick) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "engine/jobs/job_options.h"
 #include "engine/jobs/job_port.h"
 #include "sim/checkers/complaint.h"
@@ -30,6 +31,7 @@ struct SimulatedRun {
   RealInstant valid_until;
   int exit_code = 0;
   bool is_interrupted = false;  // by a stop, before its time limit
+  bool is_timed_out = false;
 };
 
 // Checks each run against the earlier ones of its job (engine/jobs/README.md,
@@ -45,19 +47,27 @@ class JobJudge {
   }
   void NoteTrigger(const std::string& job) { ++triggers_[job]; }
 
-  void NoteDrop(const std::string& job, const JobDrop& drop) {
-    drops_[job].push_back(drop);
-  }
+  void NoteMessage(const JobMessage& message);
   // Once a later tick has started, `tick` must have started or been reported
   // (J8 and J9). Every schedule of the job has it.
   Complaint CheckTrace(const std::string& job, absl::Time tick);
 
   // In the order of their starts.
   const Runs& RunsOf(const std::string& job) { return runs_[job]; }
+  // What all runners have logged, in order.
+  const std::vector<JobMessage>& LogOf(const std::string& job) {
+    return logs_[job];
+  }
+  const std::vector<JobDrop>& DropsOf(const std::string& job) {
+    return drops_[job];
+  }
+  uint64_t CountLines(const std::string& job, absl::string_view part);
+  uint64_t CountDropped(const std::string& job, absl::string_view reason);
 
  private:
   std::map<std::string, Runs> runs_;
   std::map<std::string, std::vector<JobDrop>> drops_;
+  std::map<std::string, std::vector<JobMessage>> logs_;
   std::map<std::string, int64_t> triggers_;
 };
 

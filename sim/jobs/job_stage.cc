@@ -63,18 +63,21 @@ void JobStage::StartRunner(size_t place, const std::vector<JobOptions>& jobs,
       absl::StrCat("host", place), options,
       Chance(choices_, "job-runs", started_runners_));
   runners_[place]->SetClockError(
-      chance.Between(absl::ZeroDuration(), skew_max));
+      wall_shift_ + chance.Between(absl::ZeroDuration(), skew_max));
   runners_[place]->Configure(jobs);
 }
 
 bool JobStage::StopRunners() {
   for (const auto& [place, runner] : runners_) runner->Stop(absl::Seconds(5));
-  return simulation_.Await(
+  const bool have_ended = simulation_.Await(
       "all runners end", {absl::Seconds(8), kAwaitInterval}, [this] {
         return absl::c_all_of(runners_, [](const auto& runner) {
-          return runner.second->has_ended();
+          return runner.second->has_ended() &&
+                 !runner.second->has_open_requests();
         });
       });
+  if (have_ended) runners_.clear();
+  return have_ended;
 }
 
 void JobStage::Trigger(const std::string& job) {
@@ -89,14 +92,22 @@ JobStatus JobStage::ReadStatus(const std::string& job) {
 
 void JobStage::Order(const std::string& job,
                      absl::FunctionRef<void(JobStatus&)> change) {
+  EditStatus(job, [change](std::string& text) {
+    JobStatus status = JobStatus::Parse(text);
+    change(status);
+    text = status.ToString();
+  });
+}
+
+void JobStage::EditStatus(const std::string& job,
+                          absl::FunctionRef<void(std::string&)> edit) {
   const std::string key = StatusKey(job);
   const Answer grant = Ask(AcquireRequest{
       .key = key, .ttl = kJobStatusTtl, .wait = 2 * kJobStatusTtl});
   if (grant.outcome != Outcome::kOk) return;
-  JobStatus status =
-      JobStatus::Parse(grant.values.empty() ? "" : grant.values.front());
-  change(status);
-  Ask(SetValueRequest{key, grant.token, status.ToString(), /*stays=*/true});
+  std::string text = grant.values.empty() ? "" : grant.values.front();
+  edit(text);
+  Ask(SetValueRequest{key, grant.token, text, /*stays=*/true});
   Ask(ReleaseRequest{key, grant.token});
 }
 
@@ -110,7 +121,8 @@ Answer JobStage::Ask(Request request) {
 }
 
 absl::Time JobStage::WallAt(RealInstant at) const {
-  return world_.wall_time() + RunnerProcess::kWallLead + (at - world_.now());
+  return world_.wall_time() + RunnerProcess::kWallLead + wall_shift_ +
+         (at - world_.now());
 }
 
 }  // namespace cachalot::sim

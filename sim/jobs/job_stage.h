@@ -45,16 +45,23 @@ class JobStage {
                    absl::Duration skew_max = absl::ZeroDuration());
   void KillRunner(size_t place) { runners_.erase(place); }
   RunnerProcess& runner(size_t place) { return *runners_.at(place); }
-  // Drains all runners. Returns whether the run goes on.
+  // Drains and removes all runners, which must leave no request open. Returns
+  // whether the run goes on.
   bool StopRunners();
 
   // As `cachalot jobs` does.
   void Order(const std::string& job,
              absl::FunctionRef<void(JobStatus&)> change);
   void Trigger(const std::string& job);
+  // As a person or another release does.
+  void EditStatus(const std::string& job,
+                  absl::FunctionRef<void(std::string&)> edit);
   JobStatus ReadStatus(const std::string& job);
   Answer Ask(Request request);
 
+  // Sets the wall clocks of the operator and of later runners, so that an
+  // outage of months takes no time.
+  void SetWall(absl::Time time) { wall_shift_ += time - wall(); }
   absl::Time WallAt(RealInstant at) const;
   absl::Time wall() const { return WallAt(world_.now()); }
   JobJudge& judge() { return judge_; }
@@ -67,6 +74,7 @@ class JobStage {
   ChoiceSource* const choices_;
   JobJudge judge_;
   RunHabits habits_;
+  absl::Duration wall_shift_;
   std::map<size_t, std::unique_ptr<RunnerProcess>> runners_;
   uint64_t started_runners_ = 0;
   ApplicationId operator_;

@@ -67,8 +67,11 @@ void RunnerProcess::Hear(const Notice& notice) {
     const Answer& answer = answered->answer;
     if (answer.outcome == Outcome::kOk && answer.lease_end != FastInstant())
       valid_until_.try_emplace(answer.token, When(answer.lease_end));
-    scheduler_.OnAnswer(Now(), requests_.extract(answered->request).mapped(),
-                        answer);
+    const Sent sent = requests_.extract(answered->request).mapped();
+    if (sent.answer_delay == absl::ZeroDuration())
+      return scheduler_.OnAnswer(Now(), sent.request, answer);
+    late_answers_.emplace(shared_.world.now() + sent.answer_delay,
+                          AnswerRequest{sent.request, answer});
     return;
   }
   const auto& change = std::get<NotifyHolder>(notice.what);
@@ -88,12 +91,17 @@ void RunnerProcess::Hear(const Notice& notice) {
 
 void RunnerProcess::RunTurn() {
   has_news_ = false;
+  const RealInstant now = shared_.world.now();
+  while (!late_answers_.empty() && late_answers_.begin()->first <= now) {
+    const AnswerRequest late =
+        late_answers_.extract(late_answers_.begin()).mapped();
+    scheduler_.OnAnswer(Now(), late.request, late.answer);
+  }
   CarryOut();
   ReportEnds();
   scheduler_.OnTime(Now());
   scheduler_.CheckInvariants();
   CarryOut();
-  const RealInstant now = shared_.world.now();
   for (const Live& live : live_) {
     const absl::Duration limit = policies_.at(live.run->order.job).time_limit;
     if (limit > absl::ZeroDuration() && !live.is_reported &&
@@ -108,6 +116,7 @@ void RunnerProcess::RunTurn() {
 RealInstant RunnerProcess::due() const {
   if (has_news_) return shared_.world.now();
   RealInstant due = When(scheduler_.NextDeadline());
+  if (!late_answers_.empty()) due = std::min(due, late_answers_.begin()->first);
   for (const Live& live : live_)
     due = std::min(due,
                    live.is_reported ? live.run->End() : live.run->CommandEnd());
@@ -116,10 +125,8 @@ RealInstant RunnerProcess::due() const {
 
 void RunnerProcess::CarryOut() {
   SchedulerOutput out = std::exchange(scheduler_.output(), {});
-  for (const JobMessage& message : out.messages) {
-    if (message.drop.has_value())
-      shared_.jobs.NoteDrop(message.job, *message.drop);
-  }
+  for (const JobMessage& message : out.messages)
+    shared_.jobs.NoteMessage(message);
   for (const StartRun& order : out.starts) Start(order);
   for (const auto& [job, cause] : out.ends) {
     const bool ends_all = cause == EndProcesses::Cause::kHandOver ||
@@ -127,18 +134,36 @@ void RunnerProcess::CarryOut() {
     for (Live& live : live_) {
       if (live.run->order.job != job || (!ends_all && live.is_reported))
         continue;
-      if (!ends_all)
+      if (!ends_all) {
         live.run->is_interrupted = cause == EndProcesses::Cause::kShutdown;
+        live.run->is_timed_out = cause == EndProcesses::Cause::kTimeLimit;
+      }
       End(live);
     }
   }
-  Application& application = *shared_.clients.Find(id_);
-  for (auto& [request, body] : out.requests)
-    requests_[application.Submit(shared_.world, std::move(body))] = request;
-  for (const auto& [sent_as, request] : requests_) {
-    if (absl::c_linear_search(out.withdrawals, request))
-      application.Withdraw(shared_.world, sent_as);
+  for (auto& [request, body] : out.requests) Submit(request, std::move(body));
+  for (const auto& [sent_as, sent] : requests_) {
+    if (absl::c_linear_search(out.withdrawals, sent.request))
+      shared_.clients.Find(id_)->Withdraw(shared_.world, sent_as);
   }
+}
+
+void RunnerProcess::Submit(RequestId request, Request&& body) {
+  ++request_count_;
+  Sent sent = {request};
+  if (obstacle_.affects != nullptr && obstacle_.affects(body)) {
+    ++obstructed_count_;
+    sent.answer_delay = obstacle_.answer_delay;
+    if (obstacle_.refusal.has_value()) {
+      late_answers_.emplace(
+          shared_.world.now() + sent.answer_delay,
+          AnswerRequest{request,
+                        {.outcome = *obstacle_.refusal, .text = "obstructed"}});
+      return;
+    }
+  }
+  requests_[shared_.clients.Find(id_)->Submit(shared_.world, std::move(body))] =
+      sent;
 }
 
 void RunnerProcess::Start(const StartRun& order) {
@@ -152,7 +177,7 @@ void RunnerProcess::Start(const StartRun& order) {
   if (chance_.Happens(habits.leaves_processes))
     run.end =
         run.end + chance_.Between(absl::Milliseconds(1), absl::Seconds(30));
-  if (chance_.Happens(habits.fails)) run.exit_code = 1;
+  if (chance_.Happens(habits.fails) || !can_start_) run.exit_code = 1;
   if (const Complaint complaint =
           shared_.jobs.Check(run, policies_.at(order.job)))
     shared_.judge.Complain(shared_.world, HostId(1), *complaint);
@@ -179,7 +204,8 @@ void RunnerProcess::ReportEnds() {
           Now(), run.order.job,
           run.valid_until < run.command_end ? kTerminated : run.exit_code,
           run.valid_until < run.command_end ? RunEnd::kInterrupted
-                                            : RunEnd::kFinished);
+          : can_start_                      ? RunEnd::kFinished
+                                            : RunEnd::kNotStarted);
     }
     if (run.End() <= now) unused.insert(run.order.job);
   }

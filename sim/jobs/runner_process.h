@@ -1,7 +1,10 @@
 #ifndef SIM_JOBS_RUNNER_PROCESS_H_
 #define SIM_JOBS_RUNNER_PROCESS_H_
 
+#include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +22,13 @@ struct RunHabits {
   Delay duration = {absl::Milliseconds(1), absl::Milliseconds(30)};
   Rate fails = Rate::Percent(30);
   Rate leaves_processes = Rate::Percent(15);
+};
+
+// A fault of one kind of request, which no fault of a connection singles out.
+struct Obstacle {
+  std::function<bool(const Request&)> affects;  // null: none
+  std::optional<Outcome> refusal;  // in place of sending the request
+  absl::Duration answer_delay = absl::Milliseconds(1);
 };
 
 // One `cachalot crontab`: the real Scheduler over the real LeaseHolder.
@@ -50,6 +60,15 @@ class RunnerProcess : private Application::Program {
   void Pause(absl::Duration time);
   void SetClockError(absl::Duration error) { clock_error_ = error; }
   bool has_ended() const { return scheduler_.has_ended(); }
+  void set_obstacle(Obstacle obstacle) { obstacle_ = std::move(obstacle); }
+  // As if fork() failed from now on.
+  void FailToStartRuns() { can_start_ = false; }
+
+  uint64_t request_count() const { return request_count_; }
+  uint64_t obstructed_count() const { return obstructed_count_; }
+  bool has_open_requests() const {
+    return !requests_.empty() || !late_answers_.empty();
+  }
 
  private:
   struct Live {
@@ -57,11 +76,16 @@ class RunnerProcess : private Application::Program {
     bool is_reported = false;
     bool is_told_to_end = false;
   };
+  struct Sent {
+    RequestId request;  // the scheduler's
+    absl::Duration answer_delay;
+  };
 
   void RunTurn() override;
   RealInstant due() const override;
   void Hear(const Notice& notice);
   void CarryOut();
+  void Submit(RequestId request, Request&& body);
   void Start(const StartRun& order);
   void End(Live& live);
   void ReportEnds();
@@ -77,7 +101,12 @@ class RunnerProcess : private Application::Program {
   Scheduler scheduler_;
   absl::Duration clock_error_;
   std::map<std::string, JobPolicy> policies_;
-  std::map<RequestId, RequestId> requests_;  // the scheduler's, by the holder's
+  std::map<RequestId, Sent> requests_;  // by the holder's id
+  Obstacle obstacle_;
+  std::multimap<RealInstant, AnswerRequest> late_answers_;
+  uint64_t request_count_ = 0;
+  uint64_t obstructed_count_ = 0;
+  bool can_start_ = true;
   std::map<FencingToken, RealInstant> valid_until_;
   std::vector<Live> live_;
   bool has_news_ = false;

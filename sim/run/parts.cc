@@ -13,6 +13,7 @@
 #include "sim/faults/ambush.h"
 #include "sim/faults/fault_list.h"
 #include "sim/faults/nemesis.h"
+#include "sim/jobs/job_episodes.h"
 #include "sim/jobs/job_trial.h"
 #include "sim/judge/continuity.h"
 #include "sim/judge/exact_leases.h"
@@ -143,25 +144,28 @@ void Parts::AddFaults() {
 }
 
 void Parts::AddTrial(const Shared& shared) {
-  std::visit(Overloaded{[](std::monostate) {}, [](Disaster) {},
-                        [&](const WideAreaTrial::Options& options) {
-                          Add<WideAreaTrial>(options, simulation_);
-                        },
-                        [&](const MistakeTrial::Options& options) {
-                          Add<MistakeTrial>(
-                              options, choices_,
+  std::visit(
+      Overloaded{
+          [](std::monostate) {}, [](Disaster) {},
+          [&](const WideAreaTrial::Options& options) {
+            Add<WideAreaTrial>(options, simulation_);
+          },
+          [&](const MistakeTrial::Options& options) {
+            Add<MistakeTrial>(options, choices_,
                               MistakeTrial::Context{
                                   *simulation_, *shared.clients, *shared.ledger,
                                   *shared.runbooks, *shared.progress});
-                        },
-                        [&](CalmWorld subject) {
-                          Add<CalmTrial>(subject, choices_, simulation_,
-                                         shared.clients);
-                        },
-                        [&](JobTrial::Options) {
-                          Add<JobTrial>(choices_, simulation_, shared.clients);
-                        }},
-             plan_.trial);
+          },
+          [&](CalmWorld subject) {
+            Add<CalmTrial>(subject, choices_, simulation_, shared.clients);
+          },
+          [&](JobEpisodes::Options) {
+            Add<JobEpisodes>(choices_, simulation_, shared.clients);
+          },
+          [&](JobTrial::Options) {
+            Add<JobTrial>(choices_, simulation_, shared.clients);
+          }},
+      plan_.trial);
 }
 
 // Copied disks break the assumptions of all other judges and workloads.

@@ -25,6 +25,7 @@ std::string DescribeTrial(const Trial& trial) {
                  },
                  [](CalmWorld) { return Text(", in a calm trial"); },
                  [](JobTrial::Options) { return Text(", in a job trial"); },
+                 [](JobEpisodes::Options) { return Text(", in job episodes"); },
                  [](Disaster) { return Text(", in a disaster"); }},
       trial);
 }
@@ -74,6 +75,13 @@ Plan Plan::ForJobTrial(ChoiceSource* choices) {
   return plan;
 }
 
+Plan Plan::ForJobEpisodes(ChoiceSource* choices) {
+  Plan plan = ForCalmTrial(choices, CalmWorld::kHolding);
+  plan.agents.limits = {};
+  plan.trial = JobEpisodes::Options();
+  return plan;
+}
+
 Plan Plan::ForDisaster(ChoiceSource* choices, Disaster disaster) {
   Chance chance(choices, "plan-disaster-hosts");
   HostOptions host = {
@@ -113,6 +121,7 @@ Plan Plan::Draw(ChoiceSource* choices) {
   if (calm.Happens(Rate::Percent(15)))
     return ForCalmTrial(choices, DrawCalmWorld(calm));
   if (calm.Happens(Rate::Percent(5))) return ForJobTrial(choices);
+  if (calm.Happens(Rate::Percent(4))) return ForJobEpisodes(choices);
   return DrawRandomPlan(choices);
 }
 

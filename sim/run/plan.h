@@ -13,6 +13,7 @@
 #include "sim/calm/calm_trial.h"
 #include "sim/clients/lock_workload.h"
 #include "sim/faults/nemesis.h"
+#include "sim/jobs/job_episodes.h"
 #include "sim/jobs/job_trial.h"
 #include "sim/judge/evidence.h"
 #include "sim/recovery/liveness_options.h"
@@ -29,7 +30,7 @@ namespace cachalot::sim {
 // A script that takes the place of the random faults, or none.
 using Trial =
     std::variant<std::monostate, WideAreaTrial::Options, MistakeTrial::Options,
-                 CalmWorld, JobTrial::Options, Disaster>;
+                 CalmWorld, JobTrial::Options, JobEpisodes::Options, Disaster>;
 
 // All options of a run, drawn at random. Whole families of faults are left out
 // at random, because a fault that is always present hides the bugs that need
@@ -60,6 +61,7 @@ struct Plan {
   static Plan ForCalmTrial(ChoiceSource* choices,
                            CalmWorld world = CalmWorld::kLocks);
   static Plan ForJobTrial(ChoiceSource* choices);
+  static Plan ForJobEpisodes(ChoiceSource* choices);
   static Plan ForDisaster(ChoiceSource* choices, Disaster disaster);
   // The plan in one line, for a person.
   std::string Describe() const;

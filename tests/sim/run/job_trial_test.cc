@@ -26,5 +26,13 @@ TEST(JobTrialTest, ALateRunIsCaught) {
               testing::HasSubstr("a job trial expects"));
 }
 
+TEST(JobTrialTest, EachEpisodeHasItsResult) {
+  for (uint64_t seed = 1; seed <= 3; ++seed) {
+    ChoiceSource choices(seed);
+    const RunResult result = RunPlan(Plan::ForJobEpisodes(&choices), &choices);
+    EXPECT_EQ(result.violation.value_or(Violation()).sentence, "") << seed;
+  }
+}
+
 }  // namespace
 }  // namespace cachalot::sim

@@ -1,0 +1,20 @@
+#ifndef SIM_JOBS_JOB_ACCOUNTS_H_
+#define SIM_JOBS_JOB_ACCOUNTS_H_
+
+#include "engine/jobs/job_options.h"
+#include "sim/checkers/complaint.h"
+#include "sim/jobs/job_stage.h"
+
+namespace cachalot::sim {
+
+// Compares the stored status and the log of a job with what has run.
+// REQUIRES: its runners have stopped, and each could write its status.
+Complaint CheckAccounts(JobStage& stage, const JobOptions& job);
+
+// Between the first and the last run, each tick must have started or been
+// reported, exactly once. REQUIRES: the job has had one schedule.
+Complaint CheckTicks(JobJudge& judge, const JobOptions& job);
+
+}  // namespace cachalot::sim
+
+#endif  // SIM_JOBS_JOB_ACCOUNTS_H_
