@@ -653,6 +653,7 @@ FastInstant LeaseHolder::NextDeadline() const {
 }
 
 void LeaseHolder::CheckInvariants() const {
+  const FastInstant deadline = NextDeadline();
   size_t immovable = 0;
   size_t own = 0;
   size_t timers = 0;
@@ -662,6 +663,7 @@ void LeaseHolder::CheckInvariants() const {
     if (call.due == FastInstant::Never()) continue;
     ++timers;
     CHECK(call_timers_.contains({call.due, number})) << number;
+    CHECK(deadline <= call.due) << number;
   }
   CHECK(own == own_calls_open_);
   CHECK(std::exchange(timers, 0) == call_timers_.size());
@@ -673,6 +675,7 @@ void LeaseHolder::CheckInvariants() const {
     if (lease.due == FastInstant::Never()) continue;
     ++timers;
     CHECK(lease_timers_.contains({lease.due, token})) << token;
+    CHECK(deadline <= lease.due) << token;
   }
   CHECK(timers == lease_timers_.size());
   CHECK(immovable == immovable_);

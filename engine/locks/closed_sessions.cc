@@ -1,5 +1,6 @@
 #include "engine/locks/closed_sessions.h"
 
+#include "engine/base/check.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -15,6 +16,7 @@ void ClosedSessions::Add(const SessionId& session, ClusterTime time) {
   by_age_.erase({closed.time, session.node});
   closed = {session.number, time};
   by_age_.emplace(time, session.node);
+  CHECK(by_age_.size() == by_node_.size());
   while (by_age_.size() > limits::kSessionsMax ||
          by_age_.begin()->first + Memory() < time) {
     ForgetOldest();
