@@ -83,6 +83,9 @@ class Judge : public Watcher {
   const Configuration& configuration(ClusterId cluster) const;
   // The lock table after the last committed entry.
   const LockTable& table(ClusterId cluster) const;
+  const LockModel& model(ClusterId cluster) const {
+    return evidence_.clusters.at(cluster).model;
+  }
   uint64_t grants() const { return evidence_.counters.grants_told; }
 
  private:

@@ -32,6 +32,7 @@
 #include "sim/recovery/restored_tokens.h"
 #include "sim/run/coverage.h"
 #include "sim/run/damaged_copies.h"
+#include "sim/run/late_commands.h"
 #include "sim/run/mistakes.h"
 #include "sim/run/wide_area.h"
 #include "sim/world/chance.h"
@@ -89,6 +90,7 @@ void Parts::ListWorkloads(Shared& shared) {
   shared.runbooks = Add<Operator>(plan_.operations, plan_.agents.has_agents,
                                   choices_, simulation_, jobs.get());
   Add<DamagedCopies>(simulation_);
+  Add<LateCommands>(simulation_);
   Adopt(std::move(jobs));
   if (plan_.hosts[0].keeps_disk && plan_.has_large_table())
     shared.ledger = Add<ValueLedger>(choices_, judge_);

@@ -156,7 +156,7 @@ const std::vector<FolderRule>& FolderRules() {
       {"sim/run/",
        {"engine/", "sim/world/", "sim/checkers/", "sim/judge/", "sim/clients/",
         "sim/agents/", "sim/calm/", "sim/jobs/", "sim/faults/", "sim/recovery/",
-        "sim/run/"}},
+        "sim/model/", "sim/run/"}},
       {"sim/report/",
        {"engine/", "sim/world/", "sim/judge/", "sim/clients/", "sim/run/",
         "sim/report/"}},
