@@ -103,6 +103,13 @@ RequestId Application::Acquire(const World& world, AcquireRequest request) {
   return Submit(world, std::move(request));
 }
 
+RequestId Application::Search(const World& world, ClientRequest request,
+                              absl::Duration timeout) {
+  search_.emplace(Read(world), std::move(request), timeout, holder_);
+  due_ = world.now();
+  return last_request_ = last_request_.Next();
+}
+
 void Application::Withdraw(const World& world, RequestId request) {
   holder_.Withdraw(Read(world), request);
   due_ = world.now();
@@ -188,6 +195,7 @@ void Application::RunTurn(const World& world) {
   }
   RunTimers(world);
   if (program_ != nullptr) program_->RunTurn();
+  AdvanceSearch(world);
   adapter_.OnTime(Read(world), holder_);
   Hear(world);
   holder_.CheckInvariants();
@@ -197,6 +205,7 @@ void Application::RunTurn(const World& world) {
     NoteStrayRelease(witnesses_, holder_.chooser().Find(link), request);
   due_ = When(adapter_.NextDeadline(holder_));
   if (program_ != nullptr) due_ = std::min(due_, program_->due());
+  if (search_.has_value()) due_ = std::min(due_, When(search_->NextDeadline()));
   for (const auto& [token, held] : held_) {
     due_ = std::min({due_, held.renew_at, held.stop_at, held.belief.until});
   }
@@ -249,6 +258,14 @@ void Application::Handle(const World& world, Incoming&& incoming) {
   adapter_.OnReply(now, incoming.link, std::move(reply), holder_);
 }
 
+void Application::AdvanceSearch(const World& world) {
+  if (!search_.has_value()) return;
+  std::optional<Answer> result = search_->Advance(Read(world), holder_);
+  if (!result.has_value()) return;
+  search_.reset();
+  listener_({host_, AnswerRequest{last_request_, *std::move(result)}});
+}
+
 void Application::RunTimers(const World& world) {
   for (auto next = held_.begin(); next != held_.end();) {
     auto& [token, held] = *next++;
@@ -267,7 +284,12 @@ void Application::RunTimers(const World& world) {
 
 void Application::Hear(const World& world) {
   HolderOutput& out = holder_.output();
-  for (const AnswerRequest& answered : std::exchange(out.answers, {})) {
+  for (AnswerRequest& answered : std::exchange(out.answers, {})) {
+    if (search_.has_value()) {
+      search_->OnAnswer(std::move(answered.answer));
+      AdvanceSearch(world);
+      continue;
+    }
     OnAnswer(world, answered);
     if (listener_) listener_({host_, answered});
   }

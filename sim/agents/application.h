@@ -12,6 +12,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/time/time.h"
 #include "engine/holder/lease_holder.h"
+#include "engine/holder/lock_search.h"
 #include "engine/legacy/old_agent_adapter.h"
 #include "sim/agents/connections.h"
 #include "sim/checkers/true_answers.h"
@@ -86,6 +87,10 @@ class Application {
   void SendRaw(const World& world, LocalRequest request);
   // Any request. Its result goes to the listener, which is to keep its locks.
   RequestId Submit(const World& world, Request&& body);
+  // As a command does with the token of another process. REQUIRES: it is the
+  // only request of this application.
+  RequestId Search(const World& world, ClientRequest request,
+                   absl::Duration timeout);
   void Close(const World& world);
   // A copy of its holder continues without the connections.
   void TakeOver(const World& world);
@@ -153,6 +158,7 @@ class Application {
   void NoteCancellations();
   void NoteSharedRenewals();
   void RunTimers(const World& world);
+  void AdvanceSearch(const World& world);
 
   ApplicationId id_;
   ApplicationOptions options_;
@@ -161,6 +167,7 @@ class Application {
   Program* program_ = nullptr;
   LeaseHolder holder_;
   OldAgentAdapter adapter_;
+  std::optional<LockSearch> search_;
   std::vector<Incoming> inbox_;
   RealInstant due_;
   RealInstant paused_until_;

@@ -1,5 +1,6 @@
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -259,6 +260,42 @@ void HoldAtAnOldAgent(Stage& stage) {
   Free(stage, held);
 }
 
+// A command has the token of a script's lock, which only one agent knows.
+void SearchForALock(Stage& stage) {
+  const std::vector<HostId> hosts = stage.ListHosts();
+  const std::string key = stage.Key();
+  const FencingToken token =
+      ScriptedClient(stage, hosts[2]).Ask(MakeAcquire(key)).answer.token;
+  const auto search = [&](const std::vector<HostId>& agents,
+                          GrantRequest request, Outcome outcome,
+                          uint64_t connections) {
+    const Caller command = stage.AddClient(
+        {.role = HolderRole::kScript, .agents = agents, .home = hosts[2]});
+    const Tap tap(stage, command);
+    const RequestId id =
+        stage.clients()
+            .Find(command.application)
+            ->Search(stage.world(), {.what = std::move(request)},
+                     kRequestTimeout);
+    stage.Expect({command, id}, outcome,
+                 connections == 1 ? Stage::kPrompt : kRedialMax);
+    stage.DemandCount("connections of a search", tap.connections(), connections,
+                      3 * connections - 2);
+  };
+  const GrantRequest::Renew renew = {{.ttl = 2 * kEpisodeTtl}};
+  search({hosts[0]}, {key, token, "", renew}, Outcome::kNotHeld, 1);
+  search({hosts[0], hosts[1]}, {key, token, "", renew}, Outcome::kNotHeld, 2);
+  search(hosts, {key, {}, "script", renew}, Outcome::kNotHeld, 1);
+  search({hosts[2]}, {key, {}, "script", GrantRequest::Write{"found"}},
+         Outcome::kOk, 1);
+  search(hosts, {key, token, "", renew}, Outcome::kOk, 3);
+  stage.Demand(
+      stage.HolderOf(key).lease_remaining > kEpisodeTtl &&
+          stage.Inspect(key).values == std::vector<std::string>{"found"},
+      "the lock is renewed and written");
+  search(hosts, {key, token, "", GrantRequest::Release()}, Outcome::kOk, 3);
+}
+
 }  // namespace
 
 std::vector<Episode> ListHolderEpisodes() {
@@ -269,6 +306,7 @@ std::vector<Episode> ListHolderEpisodes() {
           {"silent close", CloseASilentClient},
           {"takeover", TakeOverAJob},
           {"foreign release", ReleaseThroughAnotherProcess},
+          {"search", SearchForALock},
           {"old agent", HoldAtAnOldAgent}};
 }
 
