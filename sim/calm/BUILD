@@ -5,6 +5,7 @@ room(
     deps = [
         "//engine/agent",
         "//engine/client",
+        "//engine/locks",
         "//engine/node",
         "//engine/storage",
         "//engine/types",

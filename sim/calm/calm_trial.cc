@@ -41,7 +41,7 @@ std::vector<Episode> DrawEpisodes(CalmWorld world, Chance& chance) {
            ListSilenceEpisodes()});
       break;
     case CalmWorld::kHolding:
-      add({ListHoldingEpisodes()});
+      add({ListHoldingEpisodes(), ListSharingEpisodes()});
       break;
     case CalmWorld::kOutages: {
       const std::vector<Episode> outages = ListOutageEpisodes();

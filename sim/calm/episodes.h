@@ -29,6 +29,13 @@ std::vector<Episode> ListWaitEpisodes();
 // CalmWorld::kHolding.
 std::vector<Episode> ListHoldingEpisodes();
 
+// The renewals of a shared lease: their cost, their order, and what they
+// refuse.
+std::vector<Episode> ListSharingEpisodes();
+
+// Copies of the leader and of a follower receive what no correct member sends.
+void HearAFaultyPeer(Stage& stage);
+
 // Waiters that show no sign of life.
 std::vector<Episode> ListSilenceEpisodes();
 

@@ -145,8 +145,13 @@ void UpgradeTheMembers(Stage& stage) {
   stage.Demand(kFinalizeAfter / 4 < left && left < kFinalizeAfter * 3 / 4,
                "the status counts down");
   if (stage.Toss()) {
-    stage.Expect(stage.Submit(admin, FinalizeUpgradeRequest()), Outcome::kOk,
-                 kHandoverMax);
+    // Another order meets the change of features.
+    const TransferLeaderRequest transfer = {.from = LeaderOf(stage).id()};
+    const Stage::Call finalize = stage.Submit(admin, FinalizeUpgradeRequest());
+    stage.Wait(
+        stage.chance().Between(absl::ZeroDuration(), absl::Milliseconds(3)));
+    stage.Expect(stage.Submit(admin, transfer), Outcome::kOk, kHandoverMax);
+    stage.Expect(finalize, Outcome::kOk, kHandoverMax);
   } else {
     stage.Wait(left);
   }

@@ -1,4 +1,5 @@
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -181,13 +182,67 @@ void CallTheRoll(Stage& stage) {
   Rejoin(stage, host);
 }
 
+void OrderDuringAChangeOfVoters(Stage& stage) {
+  World& world = stage.world();
+  const HostId leaver = PickFollowingVoter(stage);
+  std::vector<HostId> stayers = stage.ListFollowers();
+  std::erase(stayers, leaver);
+  const Caller admin = {stayers.front()};
+  std::vector<Request> orders = {
+      FinalizeUpgradeRequest(), EndQuarantineRequest(),
+      RaiseTokensRequest{
+          FencingToken(LeaderOf(stage).table().last_token().number() + 1000)}};
+  // Of two members only one votes.
+  if (stayers.size() > 1)
+    orders.emplace_back(TransferLeaderRequest{.from = LeaderOf(stage).id()});
+  stage.chance().Shuffle(orders);
+  world.LeaveNow(leaver, {});
+  stage.Wait(
+      stage.chance().Between(absl::ZeroDuration(), absl::Milliseconds(3)));
+  std::vector<Stage::Call> calls;
+  calls.reserve(orders.size());
+  for (const Request& order : orders) {
+    calls.push_back(stage.Submit(admin, order));
+    stage.Wait(
+        stage.chance().Between(absl::ZeroDuration(), absl::Milliseconds(1)));
+  }
+  for (const Stage::Call& call : calls)
+    stage.Expect(call, Outcome::kOk, kElectionsMax);
+  AwaitExit(stage, leaver, kElectionsMax);
+  DemandService(stage, kHandoverMax);
+  Rejoin(stage, leaver);
+}
+
+void ResolveSeedsLate(Stage& stage) {
+  World& world = stage.world();
+  const HostId host = stage.ListFollowers().front();
+  world.LeaveNow(host, {});
+  if (!AwaitExit(stage, host)) return;
+  world.WipeDisk(host);
+  stage.AwaitNone("all show that it is gone", absl::Seconds(3), FindFalseView);
+  const std::vector<Address> seeds =
+      std::exchange(world.node_options(host).seeds, {});
+  world.Start(host);
+  world.node_options(host).seeds = seeds;
+  stage.Wait(kHandoverMax);
+  world.ResolveSeeds(host, {seeds});
+  stage.Await("a member joins when its seeds are known", absl::Seconds(1),
+              [&] { return world.node(host)->client().has_session(); });
+}
+
 }  // namespace
 
 std::vector<Episode> ListOperatorEpisodes() {
-  return {{"idle", StayIdle},          {"cost", CountAPlainLock},
-          {"questions", AskTheLeader}, {"transfer", TransferLeadership},
-          {"leave", LeaveAndReturn},   {"failover", FailOver},
-          {"roll call", CallTheRoll}};
+  return {{"idle", StayIdle},
+          {"cost", CountAPlainLock},
+          {"questions", AskTheLeader},
+          {"transfer", TransferLeadership},
+          {"leave", LeaveAndReturn},
+          {"failover", FailOver},
+          {"roll call", CallTheRoll},
+          {"faulty peer", HearAFaultyPeer},
+          {"orders at once", OrderDuringAChangeOfVoters},
+          {"late name", ResolveSeedsLate}};
 }
 
 }  // namespace cachalot::sim

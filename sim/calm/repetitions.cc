@@ -37,6 +37,9 @@ Complaint Repetitions::Check(const World& world, HostId host,
                                               .memory = save->change.memory}));
     } else if (!std::holds_alternative<AnswerFrame>(action)) {
       hash.Add(Actions{action});
+      // The notices of attached locks have no request that tells them apart.
+      if (const auto* notice = std::get_if<NotifyHolder>(&action))
+        hash.Add(notice->token.number());
     } else {
       continue;  // each has its own question
     }

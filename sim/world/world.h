@@ -227,6 +227,10 @@ class World {
   void Dissolve(HostId host, ClusterId into) {
     Enqueue(host, DissolutionOrdered{into});
   }
+  // The name service has answered.
+  void ResolveSeeds(HostId host, const SeedsResolved& seeds) {
+    Enqueue(host, seeds);
+  }
   // What nodes told their callers since the last call. With a gateway, answers
   // and notices about locks come from it, after the others.
   std::vector<Notice> TakeNotices();
