@@ -93,9 +93,7 @@ func (s *stream) send(requests []wire.Request) {
 }
 
 func (s *stream) write() {
-	var buffer bytes.Buffer
-	encoder := json.NewEncoder(&buffer)
-	encoder.SetEscapeHTML(false)
+	var buffer []byte
 	var requests []wire.Request
 	for {
 		select {
@@ -108,11 +106,15 @@ func (s *stream) write() {
 		s.mutex.Lock()
 		requests, s.queue = s.queue, requests[:0]
 		s.mutex.Unlock()
+		if len(requests) == 0 {
+			continue
+		}
+		buffer = buffer[:0]
 		for i := range requests {
-			_ = encoder.Encode(&requests[i]) // strings, numbers and lists cannot fail
+			buffer = wire.AppendLine(buffer, requests[i])
 			requests[i].Body = nil
 		}
-		if _, err := buffer.WriteTo(s.socket); err != nil {
+		if _, err := s.socket.Write(buffer); err != nil {
 			return // the reader fails too
 		}
 	}

@@ -111,7 +111,7 @@ func (s *scanner) number() int64 {
 func (s *scanner) text() string {
 	s.require(`"`)
 	size := 0
-	for size < len(s.rest) && s.rest[size] >= ' ' && s.rest[size] <= '~' && s.rest[size] != '"' && s.rest[size] != '\\' {
+	for size < len(s.rest) && isPlain(s.rest[size]) {
 		size++
 	}
 	text := string(s.rest[:size])

@@ -108,7 +108,7 @@ type Changes struct {
 	IsPartial bool     `json:"partial,omitempty"`
 }
 
-// Body has the fields of all requests.
+// Body has the fields of all requests. A new one also needs a line in encode.go.
 type Body struct {
 	Claim
 	Who
