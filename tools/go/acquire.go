@@ -152,7 +152,7 @@ func (c *Coordinator) acquire(ctx context.Context, a *holder.Acquisition) (*Held
 		replies.put(reply)
 	}
 	a.OnLoss = func() { lock.onLoss() }
-	c.driver.do(func() { c.driver.holder.Acquire(a) })
+	c.driver.post(func() { c.driver.holder.Acquire(a) })
 	if _, err := c.driver.await(ctx, replies, a.Abandon); err != nil {
 		return nil, err
 	}

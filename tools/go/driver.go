@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
+	"runtime"
 	"sync"
 	"time"
 
@@ -43,6 +44,8 @@ type driver struct {
 	onStop  func()        // may be nil
 	stopped chan struct{} // closed when the holder is closed and has cleaned up
 
+	inbox inbox
+
 	onFailure func()        // tells the holders; nil until there is one
 	failed    chan struct{} // closed when a panic has left the holder halfway through a change
 }
@@ -61,7 +64,18 @@ func newDriver(names []string, config *Config) *driver {
 	return d
 }
 
-// do runs an event, and then carries out what the holder wants. After a failure it does nothing.
+// post has an event run in the next turn, perhaps by another goroutine. It is for
+// callers that then wait for a reply. One read wakes many of them, and their next
+// requests share a turn, with its reading of the clock and its write.
+func (d *driver) post(event func()) {
+	if isFirst := d.inbox.add(event); isFirst {
+		runtime.Gosched()
+		d.do(func() {})
+	}
+}
+
+// do runs the posted events and this one, and then carries out what the holder
+// wants. After a failure it does nothing.
 func (d *driver) do(event func()) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
@@ -103,8 +117,14 @@ func (d *driver) fail() {
 }
 
 func (d *driver) turn(event func()) {
+	// In this order, so that no event sees a time from before it was posted.
+	posted := d.inbox.take()
 	now := d.now()
 	d.holder.Timers.Now = now
+	for i, each := range posted {
+		posted[i] = nil
+		each()
+	}
 	event()
 	deadline := d.flush()
 	for len(d.later) > 0 {
@@ -243,7 +263,7 @@ func (d *driver) call(ctx context.Context, prepare func(onDone holder.Handler) *
 	}
 	replies := newReplies()
 	var call *holder.Call
-	d.do(func() {
+	d.post(func() {
 		if call = prepare(replies.put); call != nil {
 			d.holder.Begin(call)
 		}

@@ -27,15 +27,25 @@ type HeldLock struct {
 	hasMinimumHold bool
 	ctx            context.Context // ends when reason is set
 	cancel         func(error)
-	isWatched      atomic.Bool // the program will learn of a loss, so Close leaves the release to it
+	isWatched      atomic.Bool   // the program will learn of a loss, so Close leaves the release to it
+	released       chan struct{} // closed when result is final
 
 	// Under the driver's mutex.
-	lease    *holder.Lease
-	values   []string
-	reason   error
-	released chan struct{} // nil until the release begins; closed when it has its result
-	result   *wire.Reply
+	lease  *holder.Lease
+	values []string
+	reason error
+	stage  releaseStage
+	result *wire.Reply // nil if the release came too late
 }
+
+// releaseStage says whether a lock's release has begun, and whether the lock was valid then.
+type releaseStage int
+
+const (
+	unreleased releaseStage = iota
+	releasedInTime
+	releasedTooLate
+)
 
 func newHeldLock(c *Coordinator, lease *holder.Lease) *HeldLock {
 	l := &HeldLock{
@@ -43,6 +53,7 @@ func newHeldLock(c *Coordinator, lease *holder.Lease) *HeldLock {
 		key:            lease.Name.ExactKey(),
 		token:          Token(lease.Name.Token),
 		hasMinimumHold: lease.Terms.HoldAtLeast > 0,
+		released:       make(chan struct{}),
 		lease:          lease,
 		values:         make([]string, 1+len(lease.Claim.Also)),
 	}
@@ -134,7 +145,7 @@ func (l *HeldLock) observeAt(now time.Duration) time.Duration {
 	if l.reason == nil && now >= l.lease.StopAt() {
 		l.coordinator.driver.holder.Leases.Stop(l.lease, holder.Expired, "")
 	}
-	if l.released != nil || l.lease.IsGone || l.lease.Loss == holder.Released {
+	if l.stage != unreleased || l.lease.IsGone || l.lease.Loss == holder.Released {
 		return 0
 	}
 	return holder.Max(l.lease.ValidUntil()-now, 0)
@@ -242,15 +253,18 @@ func (l *HeldLock) HandOver(heir string) (bool, error) {
 }
 
 func (l *HeldLock) release(heir string) (bool, *Error) {
-	var isReleased bool
-	l.coordinator.driver.do(func() { isReleased = l.beginRelease(heir) })
-	if !isReleased {
+	d := l.coordinator.driver
+	if d.hasFailed() {
 		return false, &Error{Reason: l.err()}
 	}
+	d.post(func() { l.beginRelease(heir) })
 	select {
 	case <-l.released:
-	case <-l.coordinator.driver.failed:
+	case <-d.failed:
 		return false, afterPanic(true)
+	}
+	if l.result == nil {
+		return false, &Error{Reason: l.err()}
 	}
 	if !l.result.IsOK() {
 		return false, toError(l.result)
@@ -261,15 +275,17 @@ func (l *HeldLock) release(heir string) (bool, *Error) {
 // beginRelease reports whether the lock was still valid when it was released.
 func (l *HeldLock) beginRelease(heir string) bool {
 	h := l.coordinator.driver.holder
-	if l.released != nil {
-		return true
+	if l.stage != unreleased {
+		return l.stage == releasedInTime
 	}
 	if l.observeAt(h.Timers.Now) == 0 {
 		l.lease.IsGone = l.lease.Loss != holder.Released
 		h.Release(l.lease, "", nil)
+		l.stage = releasedTooLate
+		close(l.released)
 		return false
 	}
-	l.released = make(chan struct{})
+	l.stage = releasedInTime
 	h.Release(l.lease, heir, func(reply *wire.Reply) {
 		l.result = reply
 		close(l.released)

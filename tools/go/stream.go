@@ -11,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"runtime"
 	"sync"
 	"time"
 
@@ -101,8 +100,6 @@ func (s *stream) write() {
 		case <-s.ended:
 			return
 		}
-		// Goroutines that one read has woken add their requests meanwhile.
-		runtime.Gosched()
 		s.mutex.Lock()
 		requests, s.queue = s.queue, requests[:0]
 		s.mutex.Unlock()
