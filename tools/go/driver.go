@@ -18,7 +18,7 @@ import (
 // timers stand still.
 const suspendPoll = 50 * time.Millisecond
 
-// carrier carries the requests of one link. send does not block.
+// carrier carries the requests of one link. send neither blocks nor keeps the slice.
 type carrier interface {
 	send([]wire.Request)
 }
@@ -160,7 +160,7 @@ func (d *driver) flush() time.Duration {
 			d.open(ctx, link)
 		} else if len(link.Outbox) > 0 {
 			r.carrier.send(link.Outbox)
-			link.Outbox = nil
+			link.Outbox = emptied(link.Outbox)
 		}
 	}
 	if len(d.routes) > len(d.holder.Chooser.Links) {
@@ -172,6 +172,15 @@ func (d *driver) flush() time.Duration {
 		}
 	}
 	return deadline
+}
+
+// emptied returns a slice for reuse, which keeps its former elements alive no longer.
+func emptied[T any](slice []T) []T {
+	var zero T
+	for i := range slice {
+		slice[i] = zero
+	}
+	return slice[:0]
 }
 
 func (d *driver) stop() {

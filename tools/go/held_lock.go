@@ -164,18 +164,19 @@ func (l *HeldLock) onLoss() {
 		l.reason = fmt.Errorf("%w: %s", ErrNotHeld, text)
 	}
 	l.cancel(l.reason)
-	c := l.coordinator
 	// Close and Coordinator.Release find it for as long as it may exclude others.
-	forget := func() {
-		delete(c.held, l.token)
-		if c.byKey[l.key] == l {
-			delete(c.byKey, l.key)
-		}
-	}
 	if l.lease.Loss == holder.Released {
-		forget()
+		l.forget()
 	} else {
-		c.driver.holder.Timers.Set(&holder.Timer{}, l.lease.ValidUntil(), forget)
+		l.coordinator.driver.holder.Timers.Set(&holder.Timer{}, l.lease.ValidUntil(), l.forget)
+	}
+}
+
+func (l *HeldLock) forget() {
+	c := l.coordinator
+	delete(c.held, l.token)
+	if c.byKey[l.key] == l {
+		delete(c.byKey, l.key)
 	}
 }
 

@@ -117,7 +117,7 @@ func (s *stream) write() {
 	}
 }
 
-// run returns when the connection has failed.
+// run returns when the connection has failed. deliver must not keep its slice.
 func (s *stream) run(deliver func([]wire.Response)) error {
 	go s.write()
 	lines := bufio.NewScanner(s.reader)
@@ -129,16 +129,19 @@ func (s *stream) run(deliver func([]wire.Response)) error {
 		}
 		return 0, nil, nil
 	})
+	var responses []wire.Response
 	for lines.Scan() {
-		each := bytes.Split(lines.Bytes(), []byte{'\n'})
-		responses := make([]wire.Response, len(each))
-		for i, line := range each {
-			var err error
-			if responses[i], err = wire.Decode(line); err != nil {
+		for rest, hasMore := lines.Bytes(), true; hasMore; {
+			var line []byte
+			line, rest, hasMore = bytes.Cut(rest, []byte{'\n'})
+			response, err := wire.Decode(line)
+			if err != nil {
 				return fmt.Errorf("its answer is malformed: %w", err)
 			}
+			responses = append(responses, response)
 		}
 		deliver(responses)
+		responses = emptied(responses)
 	}
 	if lines.Err() != nil {
 		return lines.Err()

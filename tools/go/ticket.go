@@ -38,7 +38,7 @@ func (l *HeldLock) Detach(ttl time.Duration) (string, error) {
 	if err != nil {
 		return "", err.of("detach", l.key)
 	}
-	fields := ticket{l.lease.Claim, l.lease.Who}
+	fields := ticket{*l.lease.Claim, l.lease.Who}
 	fields.Name, fields.Holding = l.lease.Name, nil
 	text, _ := json.Marshal(fields) // strings, numbers and lists cannot fail
 	return ticketPrefix + base64.RawURLEncoding.EncodeToString(text), nil

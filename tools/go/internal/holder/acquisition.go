@@ -57,7 +57,7 @@ func (a *Acquisition) Abandon() {
 
 func (a *Acquisition) ask() {
 	if a.redemption == nil {
-		a.acquire(wire.OK())
+		a.acquire(wire.Success)
 		return
 	}
 	a.call = a.redemption.move(a.answerBy, a.acquire, a.ask)
@@ -75,7 +75,7 @@ func (a *Acquisition) acquire(moved *wire.Reply) {
 	}
 	call := &Call{
 		Route: "acquire", Body: wire.Body{Claim: a.Claim}, AnswerBy: a.answerBy, OnDone: a.onAnswer,
-		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: []string{"held", "timed-out", "deadlock"},
+		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: decisiveForAcquire,
 	}
 	call.onLate = func(link *Link, reply *wire.Reply) {
 		// An agent of 0.9.1 cannot cancel a grant. The copy that is awaited gets a portable one too.
@@ -109,7 +109,8 @@ func (a *Acquisition) prepare(link *Link, body *wire.Body) bool {
 			a.who = wire.Who{}
 		}
 		// Without a secret it must differ from the keys of other clients.
-		a.idempotencyKey = h.who.Secret[:16] + "-" + strconv.FormatInt(h.drawNumber(), 10)
+		var digits [20]byte
+		a.idempotencyKey = h.who.Secret[:16] + "-" + string(strconv.AppendInt(digits[:0], h.drawNumber(), 10))
 	}
 	body.Who, body.IdempotencyKey = a.who, a.idempotencyKey
 	// If a late copy is granted and its agent fails, the lock lasts for this long.
@@ -137,7 +138,7 @@ func (a *Acquisition) onAnswer(reply *wire.Reply) {
 	h, call := a.holder, a.call
 	if reply.IsOK() {
 		lease := &Lease{
-			Claim: a.Claim, Name: a.Claim.Name, Who: a.who, Terms: a.Terms, IsPortable: reply.Portable,
+			Claim: &a.Claim, Name: a.Claim.Name, Who: a.who, Terms: a.Terms, IsPortable: reply.Portable,
 			Values: reply.ExactValues(), ordersWrites: reply.OrdersWrites, isHere: true, onChange: a.onLeaseChanged,
 		}
 		a.Lease, lease.Name.Token = lease, reply.Token
@@ -164,7 +165,7 @@ func (a *Acquisition) onAnswer(reply *wire.Reply) {
 func (a *Acquisition) onLeaseChanged() {
 	switch lease := a.Lease; {
 	case lease.Loss == 0:
-		a.finish(wire.OK())
+		a.finish(wire.Success)
 		if a.redemption != nil {
 			a.redemption.complete()
 		}

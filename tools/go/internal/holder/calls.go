@@ -13,6 +13,12 @@ const retryPause = 50 * time.Millisecond // it doubles four times
 // back. The agent refuses any request beyond 16,384, even a renewal.
 var openMax = [2]int{12000, 7000}
 
+// The values of Call.decisive.
+var (
+	decisiveForAcquire = []string{"held", "timed-out", "deadlock"}
+	decisiveForLease   = []string{"not-held"}
+)
+
 // Call is one request with its retries.
 type Call struct {
 	Route    string

@@ -127,7 +127,7 @@ func (h *Holder) Query(route string, body wire.Body, isEndless bool, onDone Hand
 func (h *Holder) Renew(lease *Lease, ttl time.Duration, onDone Handler) *Call {
 	call := &Call{
 		Route: "renew", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: h.Timers.Now + h.timeout,
-		HasEffect: true, decisive: []string{"not-held"},
+		HasEffect: true, decisive: decisiveForLease,
 	}
 	call.Prepare = func(link *Link, body *wire.Body) bool {
 		body.TTL, body.Binds = wire.Duration(ttl), lease.bindsTo(link)
@@ -198,7 +198,7 @@ func (h *Holder) Release(lease *Lease, heir string, onDone Handler) {
 		})
 	}
 	if onDone != nil {
-		onDone(wire.OK())
+		onDone(wire.Success)
 	}
 }
 
@@ -207,7 +207,7 @@ func (h *Holder) giveBack(lease *Lease, heir, otherSecret string, onDone Handler
 	now := h.Timers.Now
 	call := &Call{
 		Route: "release", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: now + h.timeout,
-		HasEffect: true, isCleanUp: true, decisive: []string{"not-held"},
+		HasEffect: true, isCleanUp: true, decisive: decisiveForLease,
 	}
 	call.Body.Heir, call.Body.IsLost = []byte(heir), lease.IsGone && lease.isConfirmed
 	answer := func(reply *wire.Reply) {
@@ -235,7 +235,7 @@ func (h *Holder) giveBack(lease *Lease, heir, otherSecret string, onDone Handler
 		h.unpin(lease)
 		// An earlier copy, or the revocation, has released it.
 		if reply.Outcome == "not-held" && (call.isInDoubt || lease.Loss == Revoked) {
-			if reply = wire.OK(); heir != "" {
+			if reply = wire.Success; heir != "" {
 				reply = wire.Unknown("the lock is released; its successor is unknown")
 			}
 		}

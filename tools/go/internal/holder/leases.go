@@ -50,7 +50,7 @@ func (t Terms) holdEnd(now time.Duration) time.Duration {
 
 // Lease is one grant.
 type Lease struct {
-	Claim      wire.Claim
+	Claim      *wire.Claim // nil for the lease of a ticket
 	Name       wire.Name
 	Who        wire.Who // under which it was acquired
 	Terms      Terms

@@ -31,7 +31,7 @@ func (h *Holder) discard(lease *Lease, otherSecret string) {
 func move(lease *Lease, newSecret string, answerBy time.Duration, onDone Handler) *Call {
 	call := &Call{
 		Route: "renew", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: answerBy,
-		HasEffect: newSecret != "", decisive: []string{"not-held"},
+		HasEffect: newSecret != "", decisive: decisiveForLease,
 	}
 	call.Body.NewSecret = newSecret
 	call.OnDone = func(reply *wire.Reply) {

@@ -7,9 +7,6 @@ import (
 	"net/http"
 )
 
-// The reply to a release. Replies are not modified, so all can share it.
-var bareSuccess = OK()
-
 // Decode reads one line of a stream.
 func Decode(line []byte) (Response, error) {
 	if response, ok := decodeSuccess(line); ok {
@@ -32,7 +29,7 @@ func Decode(line []byte) (Response, error) {
 func decodeSuccess(line []byte) (Response, bool) {
 	s := scanner{rest: line, ok: true}
 	s.require(`{"id":`)
-	response := Response{ID: s.number(), Status: http.StatusOK, Body: bareSuccess}
+	response := Response{ID: s.number(), Status: http.StatusOK, Body: Success}
 	s.require(`,"status":200,"body":{"outcome":"ok"`)
 	if s.take(`,"key":`) {
 		response.Body = OK()

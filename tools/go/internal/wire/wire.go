@@ -45,7 +45,8 @@ func Duration(d time.Duration) string {
 	if d%time.Millisecond > 0 {
 		count++
 	}
-	return strconv.FormatInt(count, 10) + "ms"
+	var digits [20]byte
+	return string(strconv.AppendInt(digits[:0], count, 10)) + "ms"
 }
 
 // Name names a lock, and with a token one of its grants.
@@ -242,7 +243,10 @@ type Response struct {
 	Body   *Reply `json:"body"`
 }
 
-// OK returns a success without fields.
+// Success is a success without fields. Nothing modifies a reply that it is given, so all can share it.
+var Success = OK()
+
+// OK returns a new success, to which the caller adds fields.
 func OK() *Reply { return &Reply{Status: http.StatusOK, Item: Item{Outcome: "ok"}} }
 
 // Failure returns a reply that no agent has sent, or else with a status a refusal.
