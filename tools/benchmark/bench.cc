@@ -376,7 +376,7 @@ absl::Status RunPeer(const Options& options) {
       MeasureRoundTrip(absl::Seconds(options.seconds));
   if (!floor.ok()) return floor.status();
   if (!options.json)
-    std::printf("%-35s %-22s %9s %9s  %s\n", "", "against", "cachalot", "peer",
+    std::printf("%-41s %-22s %9s %9s  %s\n", "", "against", "cachalot", "peer",
                 "ratio");
   for (const auto& [name, peer, ours, peers, ratio] : *figures) {
     if (options.json) {
@@ -390,7 +390,7 @@ absl::Status RunPeer(const Options& options) {
           {"round_trip_us", InMicroseconds(*floor)}};
       std::printf("%s\n", line.dump().c_str());
     } else {
-      std::printf("%-35s %-22s %9.0f %9.0f  %.2f (%.2f to %.2f)\n",
+      std::printf("%-41s %-22s %9.1f %9.1f  %.2f (%.2f to %.2f)\n",
                   name.c_str(), peer.c_str(), ours.median, peers.median,
                   ratio.median, ratio.low, ratio.high);
     }

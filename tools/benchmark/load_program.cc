@@ -86,8 +86,10 @@ absl::StatusOr<LoadProgram> LoadProgram::InJava(const std::string& folder) {
 }
 
 absl::StatusOr<ChildProcess> LoadProgram::Start(
-    const std::vector<std::string>& arguments) const {
-  std::vector<std::string> command = command_;
+    const std::vector<std::string>& arguments, const std::string& input) const {
+  std::vector<std::string> command = {"/bin/sh", "-c", R"(exec "$@" <"$0")",
+                                      input};
+  command.insert(command.end(), command_.begin(), command_.end());
   command.insert(command.end(), arguments.begin(), arguments.end());
   return ChildProcess::Start(std::move(command));
 }

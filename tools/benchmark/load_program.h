@@ -28,9 +28,11 @@ class LoadProgram {
   // libcurator-recipes-java. Errors: as above.
   static absl::StatusOr<LoadProgram> InJava(const std::string& folder);
 
+  // The program reads the file `input`.
   // Errors: those of ChildProcess::Start().
   absl::StatusOr<ChildProcess> Start(
-      const std::vector<std::string>& arguments) const;
+      const std::vector<std::string>& arguments,
+      const std::string& input = "/dev/null") const;
   // The next figures that a started program prints.
   // Errors: Unavailable (it has failed, or is silent for `patience`).
   static absl::StatusOr<nlohmann::json> ReadFigures(ChildProcess& program,

@@ -5,7 +5,6 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <thread>
@@ -14,10 +13,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
 #include "io/os/socket.h"
 #include "io/os/wait_deadline.h"
-#include "tools/base/interrupt.h"
+#include "tools/benchmark/contestants.h"
 #include "tools/benchmark/embedded_workload.h"
 #include "tools/benchmark/etcd_cluster.h"
 #include "tools/benchmark/load_program.h"
@@ -27,91 +25,40 @@
 namespace cachalot::tools {
 namespace {
 
-// Returns the figure of one turn.
-using Contestant = std::function<absl::StatusOr<double>(const PairOptions&)>;
+constexpr Metric kPairRate = {"pairs/s", &TurnFigures::per_second};
+constexpr Metric kHandOffRate = {"hand-offs/s", &TurnFigures::per_second};
+constexpr Metric kMedianTime = {"p50 us", &TurnFigures::p50_us};
 
-struct Rival {
-  const char* name;
-  Contestant measure;
-};
-
-struct Contest {
-  const char* name;
-  PairOptions options;
-  Contestant ours;
-  std::vector<Rival> peers;
-};
-
-// The latency of a single client; else the pairs or hand-offs in a second.
-Contestant InProcess(
-    std::function<absl::StatusOr<PairFigures>(const PairOptions&)> measure) {
-  return [measure = std::move(measure)](
-             const PairOptions& options) -> absl::StatusOr<double> {
-    const absl::StatusOr<PairFigures> figures = measure(options);
-    if (!figures.ok()) return figures.status();
-    if (options.clients == 1)
-      return absl::ToDoubleMicroseconds(figures->latencies.Quantile(0.5));
-    const Histogram& counted =
-        options.wanted == Wanted::kOne ? figures->waits : figures->latencies;
-    return static_cast<double>(counted.count()) /
-           absl::ToDoubleSeconds(options.duration);
-  };
+Contestant AtAgents(AgentCluster& cluster) {
+  return InProcess(std::bind_front(&MeasurePairs, std::ref(cluster)),
+                   PidsOf(cluster));
 }
 
-Contestant AsProgram(const LoadProgram& load, const std::string& system,
-                     const std::string& addresses, const std::string& figure) {
-  return [=](const PairOptions& options) -> absl::StatusOr<double> {
-    absl::StatusOr<ChildProcess> program =
-        load.Start({system, addresses, absl::StrCat(options.clients),
-                    absl::StrCat(absl::ToDoubleSeconds(options.duration))});
-    if (!program.ok()) return program.status();
-    const auto figures = LoadProgram::ReadFigures(
-        *program, 2 * options.duration + absl::Minutes(1));
-    if (!figures.ok()) return figures.status();
-    program->Finish(absl::Now() + absl::Minutes(1));
-    return figures->value(figure, 0.0);
-  };
+Contestant AtRedlock(const Redlock& redlock) {
+  return InProcess(std::bind_front(&Redlock::MeasurePairs, &redlock),
+                   PidsOf(redlock.servers()));
 }
 
-// Adds one figure for each peer.
-absl::Status RunContest(const Contest& contest, int turns,
-                        std::vector<ComparedFigure>& figures) {
-  std::vector<double> ours;
-  std::vector<std::vector<double>> theirs(contest.peers.size());
-  for (int turn = 0; turn < turns; ++turn) {
-    if (Interrupted()) return absl::CancelledError("interrupted");
-    for (size_t i = 0; i < theirs.size(); ++i) {
-      const auto score = contest.peers[i].measure(contest.options);
-      if (!score.ok()) return score.status();
-      theirs[i].push_back(*score);
-      // Between the peers, because the speed of a machine changes.
-      if (i > 0) continue;
-      const absl::StatusOr<double> our = contest.ours(contest.options);
-      if (!our.ok()) return our.status();
-      ours.push_back(*our);
-    }
-  }
-  for (size_t i = 0; i < theirs.size(); ++i) {
-    std::vector<double> ratios(ours.size());
-    for (size_t turn = 0; turn < ours.size(); ++turn) {
-      ratios[turn] = ours[turn] / std::max(1.0, theirs[i][turn]);
-    }
-    figures.push_back({contest.name, contest.peers[i].name, Estimate::Of(ours),
-                       Estimate::Of(theirs[i]), Estimate::Of(ratios)});
-  }
-  return absl::OkStatus();
+// An EmbeddedCluster cannot pause, so each turn starts and warms a new one.
+absl::StatusOr<TurnFigures> RunEmbeddedTurn(const PairOptions& options) {
+  absl::StatusOr<EmbeddedCluster> cluster = EmbeddedCluster::Start();
+  if (!cluster.ok()) return cluster.status();
+  const Contestant embedded =
+      InProcess(std::bind_front(&EmbeddedCluster::MeasurePairs, &*cluster), {});
+  const auto warmed = embedded({.duration = options.duration / 4});
+  return warmed.ok() ? embedded(options) : warmed;
 }
 
 absl::StatusOr<std::vector<ComparedFigure>> RunContests(
     std::vector<Contest> contests, int turns, absl::Duration duration) {
-  std::vector<ComparedFigure> figures;
+  std::vector<ComparedFigure> all;
   for (Contest& contest : contests) {
     contest.options.duration = duration;
-    contest.options.warm_up = duration / 4;
-    const absl::Status status = RunContest(contest, turns, figures);
-    if (!status.ok()) return status;
+    const auto figures = RunContest(contest, turns);
+    if (!figures.ok()) return figures.status();
+    all.insert(all.end(), figures->begin(), figures->end());
   }
-  return figures;
+  return all;
 }
 
 }  // namespace
@@ -124,37 +71,27 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedlock(
   const auto bare = Redlock::Start(Redlock::Log::kNone);
   if (!bare.ok()) return bare.status();
   const std::vector<Rival> redlock = {
-      {"Redlock, log in memory",
-       InProcess(std::bind_front(&Redlock::MeasurePairs, &*logging))},
-      {"Redlock, no log",
-       InProcess(std::bind_front(&Redlock::MeasurePairs, &*bare))}};
-  const Contestant agents = InProcess([&](const PairOptions& options) {
-    return MeasurePairs(in_memory, options);
-  });
-  const Contestant durable = InProcess([&](const PairOptions& options) {
-    return MeasurePairs(on_disks, options);
-  });
-  const Contestant embedded =
-      InProcess([](const PairOptions& options) -> absl::StatusOr<PairFigures> {
-        absl::StatusOr<EmbeddedCluster> cluster = EmbeddedCluster::Start();
-        if (!cluster.ok()) return cluster.status();
-        return cluster->MeasurePairs(options);
-      });
+      {"Redlock, log in memory", AtRedlock(*logging)},
+      {"Redlock, no log", AtRedlock(*bare)}};
+  const Contestant agents = AtAgents(in_memory);
   std::vector<Contest> contests = {
-      {"pairs/s, 256 clients", {.clients = 256}, agents, redlock},
-      {"pairs/s, 16 clients", {.clients = 16}, agents, redlock},
-      {"p50 us, one client, leader's agent",
+      {kPairRate, "256 clients", {.clients = 256}, agents, redlock},
+      {kPairRate, "16 clients", {.clients = 16}, agents, redlock},
+      {kMedianTime,
+       "one client, leader's agent",
        {.via = "leader"},
        agents,
        redlock},
-      {"p50 us, embedded in the leader", {}, embedded, redlock},
-      {"hand-offs/s, 16 clients, one key",
+      {kMedianTime, "embedded in the leader", {}, RunEmbeddedTurn, redlock},
+      {kHandOffRate,
+       "16 clients, one key",
        {.wanted = Wanted::kOne, .clients = 16},
        agents,
        redlock},
-      {"pairs/s, 256 clients, with disks",
+      {kPairRate,
+       "256 clients, with disks",
        {.clients = 256},
-       durable,
+       AtAgents(on_disks),
        {{"Cachalot in memory", agents}}}};
   return RunContests(std::move(contests), turns, duration);
 }
@@ -167,16 +104,18 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithEtcd(
   if (!etcd.ok()) return etcd.status();
   const auto leader = ChooseAgents(secured, "leader");
   if (!leader.ok()) return leader.status();
-  const auto contest = [&](const char* name, int clients, const char* figure) {
+  const auto contest = [&](Metric headline, const char* name, int clients) {
     return Contest{
+        headline,
         name,
         {.clients = clients},
-        AsProgram(*load, "cachalot", secured.EntryOf(leader->front()), figure),
+        AsProgram(*load, "cachalot", secured.EntryOf(leader->front()),
+                  PidsOf(secured)),
         {{"etcd", AsProgram(*load, "etcd", absl::StrJoin(etcd->addresses, ","),
-                            figure)}}};
+                            PidsOf(etcd->members))}}};
   };
-  return RunContests({contest("pairs/s, 256 goroutines", 256, "pairs_per_s"),
-                      contest("p50 us, one goroutine", 1, "p50_us")},
+  return RunContests({contest(kPairRate, "256 goroutines", 256),
+                      contest(kMedianTime, "one goroutine", 1)},
                      turns, duration);
 }
 
@@ -188,16 +127,18 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithCurator(
   if (!zookeeper.ok()) return zookeeper.status();
   const auto leader = ChooseAgents(on_disks, "leader");
   if (!leader.ok()) return leader.status();
-  const auto contest = [&](const char* name, int clients, const char* figure) {
+  const auto contest = [&](Metric headline, const char* name, int clients) {
     return Contest{
+        headline,
         name,
         {.clients = clients},
         AsProgram(*load, "cachalot", on_disks.SocketOf(leader->front()),
-                  figure),
-        {{"Curator", AsProgram(*load, "curator", zookeeper->leader, figure)}}};
+                  PidsOf(on_disks)),
+        {{"Curator", AsProgram(*load, "curator", zookeeper->leader,
+                               PidsOf(zookeeper->members))}}};
   };
-  return RunContests({contest("pairs/s, 64 threads", 64, "pairs_per_s"),
-                      contest("p50 us, one thread", 1, "p50_us")},
+  return RunContests({contest(kPairRate, "64 threads", 64),
+                      contest(kMedianTime, "one thread", 1)},
                      turns, duration);
 }
 
@@ -208,14 +149,17 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedisPy(
   const absl::StatusOr<ChildProcess> redis = StartRedis(ports->front(), {});
   if (!redis.ok()) return redis.status();
   const LoadProgram load = LoadProgram::InPython();
-  const Contestant ours =
-      AsProgram(load, "cachalot", single.SocketOf(0), "pairs_per_s");
-  const Rival rival = {
-      "redis-py",
-      AsProgram(load, "redis", absl::StrCat("127.0.0.1:", ports->front()),
-                "pairs_per_s")};
-  return RunContests({{"pairs/s, one thread", {.clients = 1}, ours, {rival}},
-                      {"pairs/s, 16 threads", {.clients = 16}, ours, {rival}}},
+  const auto contest = [&](const char* name, int clients) {
+    return Contest{
+        kPairRate,
+        name,
+        {.clients = clients},
+        AsProgram(load, "cachalot", single.SocketOf(0), PidsOf(single)),
+        {{"redis-py",
+          AsProgram(load, "redis", absl::StrCat("127.0.0.1:", ports->front()),
+                    {redis->pid()})}}};
+  };
+  return RunContests({contest("one thread", 1), contest("16 threads", 16)},
                      turns, duration);
 }
 

@@ -1,26 +1,17 @@
 #ifndef TOOLS_BENCHMARK_PEER_COMPARISON_H_
 #define TOOLS_BENCHMARK_PEER_COMPARISON_H_
 
-#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "tools/benchmark/cost_workload.h"
+#include "tools/benchmark/contest.h"
 #include "tools/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 
-struct ComparedFigure {
-  std::string name;
-  std::string peer;
-  Estimate ours;
-  Estimate peers;
-  Estimate ratio;  // ours to the peer's, turn by turn
-};
-
 // Runs each workload in turns on `in_memory` and on Redlock with either kind of
-// Redlock::Log, `turns` times for `duration` each. The last figure compares
+// Redlock::Log, `turns` times for `duration` each. The last workload compares
 // `on_disks` with `in_memory`.
 // Errors: those of Redlock and of MeasurePairs(); Cancelled.
 absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedlock(

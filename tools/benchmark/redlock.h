@@ -38,6 +38,8 @@ class Redlock {
   // Errors: Unavailable (a server failed or is silent).
   absl::StatusOr<PairFigures> MeasurePairs(const PairOptions& options) const;
 
+  const std::vector<ChildProcess>& servers() const { return servers_; }
+
  private:
   struct RemoveFolder {
     void operator()(const std::string* path) const;

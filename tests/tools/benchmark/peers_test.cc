@@ -6,6 +6,7 @@
 #include "gtest/gtest.h"
 #include "tools/base/child_process.h"
 #include "tools/benchmark/client_workload.h"
+#include "tools/benchmark/contestants.h"
 #include "tools/benchmark/embedded_workload.h"
 #include "tools/benchmark/load_program.h"
 #include "tools/benchmark/peer_comparison.h"
@@ -32,6 +33,22 @@ void ExpectPairs(Locks& locks) {
       EXPECT_GT(*std::min_element(figures->pairs.begin(), figures->pairs.end()),
                 0u);
     }
+  }
+}
+
+void ExpectTurns(const LoadProgram& load, AgentCluster& cluster,
+                 const std::string& address) {
+  const Contestant program =
+      AsProgram(load, "cachalot", address, PidsOf(cluster));
+  for (int turn = 0; turn < 2; ++turn) {
+    // Each pair outlasts its turn, as it does when a server stalls.
+    const auto figures =
+        program({.clients = 2, .duration = absl::ZeroDuration()});
+    ASSERT_TRUE(figures.ok()) << figures.status();
+    EXPECT_EQ(figures->pairs, 2);
+    EXPECT_GT(figures->per_second, 0);
+    EXPECT_GT(figures->p50_us, 0);
+    EXPECT_GE(figures->p99_us, figures->p50_us);
   }
 }
 
@@ -74,12 +91,7 @@ TEST(PeersTest, TheLoadProgramsTakeAndKeepLocks) {
           .value();
   ASSERT_TRUE(cluster.StartAll().ok());
   ASSERT_TRUE(cluster.AwaitVoters(0, absl::Seconds(30)).ok());
-  ChildProcess python = LoadProgram::InPython()
-                            .Start({"cachalot", cluster.SocketOf(0), "2", "1"})
-                            .value();
-  const auto pairs = LoadProgram::ReadFigures(python, absl::Minutes(1));
-  ASSERT_TRUE(pairs.ok()) << pairs.status();
-  EXPECT_GT(pairs->value("pairs_per_s", 0.0), 0);
+  ExpectTurns(LoadProgram::InPython(), cluster, cluster.SocketOf(0));
   // It saves compiling Go's standard library.
   const std::string go = cluster.folder() + "/go";
   std::filesystem::create_directory(go);
@@ -87,6 +99,10 @@ TEST(PeersTest, TheLoadProgramsTakeAndKeepLocks) {
       RunCommand({"/bin/tar", "-xf", "tests/tools/go/go_cache.tar", "-C", go},
                  absl::Now() + absl::Minutes(1));
   ASSERT_TRUE(unpacked.ok() && unpacked->exit_status.ok());
+  ExpectTurns(LoadProgram::InGo(cluster, /*with_etcd=*/false).value(), cluster,
+              cluster.EntryOf(0));
+  std::filesystem::remove_all(go +
+                              "/src");  // MeasureRenewals() copies it again
   for (const bool in_go : {false, true}) {
     const auto renewals = MeasureRenewals(
         cluster,

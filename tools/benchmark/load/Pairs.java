@@ -1,4 +1,6 @@
 import cachalot.Client;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -16,8 +18,7 @@ import org.apache.curator.retry.ExponentialBackoffRetry;
  * The Java load of tools:bench: Pairs cachalot|curator ADDRESSES THREADS SECONDS
  *
  * <p>Each thread takes and releases its lock, again and again, through one shared client. It prints
- * the pairs a second and their median time, without those of the JIT's warm-up, which lasts as long
- * as the measurement.
+ * the figures of one turn, and of another for each line of its input.
  */
 public final class Pairs {
   private interface Pair {
@@ -33,10 +34,11 @@ public final class Pairs {
     }
     Function<String, Pair> locks =
         arguments[0].equals("cachalot") ? cachalot(arguments[1]) : curator(arguments[1]);
-    double seconds = Double.parseDouble(arguments[3]);
-    long[] times = measure(locks, Integer.parseInt(arguments[2]), (long) (seconds * 1e9));
-    System.out.printf(Locale.ROOT, "{\"pairs_per_s\": %.1f, \"p50_us\": %.1f}%n",
-        times.length / seconds, times[times.length / 2] / 1e3);
+    long duration = (long) (Double.parseDouble(arguments[3]) * 1e9);
+    BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
+    do {
+      runTurn(locks, Integer.parseInt(arguments[2]), duration);
+    } while (input.readLine() != null);
   }
 
   private static Function<String, Pair> cachalot(String addresses) {
@@ -57,21 +59,23 @@ public final class Pairs {
     };
   }
 
-  /** Returns the sorted times of all pairs. */
-  private static long[] measure(Function<String, Pair> locks, int threads, long duration)
+  private static void runTurn(Function<String, Pair> locks, int threads, long duration)
       throws Exception {
-    locks.apply("connected").run();
-    long countedFrom = System.nanoTime() + duration;
+    long began = System.nanoTime();
     List<FutureTask<long[]>> results = new ArrayList<>();
     for (int n = 0; n < threads; n++) {
       Pair pair = locks.apply("pair/" + n);
-      results.add(start(() -> repeat(pair, countedFrom, duration)));
+      results.add(start(() -> repeat(pair, began + duration)));
     }
     List<long[]> times = new ArrayList<>();
     for (FutureTask<long[]> result : results) {
       times.add(result.get());
     }
-    return times.stream().flatMapToLong(Arrays::stream).sorted().toArray();
+    double seconds = (System.nanoTime() - began) / 1e9;
+    long[] all = times.stream().flatMapToLong(Arrays::stream).sorted().toArray();
+    System.out.printf(Locale.ROOT,
+        "{\"pairs\": %d, \"pairs_per_s\": %.1f, \"p50_us\": %.1f, \"p99_us\": %.1f}%n", all.length,
+        all.length / seconds, all[all.length / 2] / 1e3, all[(int) (all.length * 0.99)] / 1e3);
   }
 
   private static FutureTask<long[]> start(Callable<long[]> work) {
@@ -82,16 +86,16 @@ public final class Pairs {
     return result;
   }
 
-  private static long[] repeat(Pair pair, long countedFrom, long duration) throws Exception {
+  /** Returns the times of its pairs, of which there is at least one. */
+  private static long[] repeat(Pair pair, long end) throws Exception {
     LongStream.Builder times = LongStream.builder();
-    for (long began = System.nanoTime(); began - countedFrom < duration; ) {
+    long began = System.nanoTime();
+    do {
       pair.run();
       long ended = System.nanoTime();
-      if (began - countedFrom >= 0) {
-        times.add(ended - began);
-      }
+      times.add(ended - began);
       began = ended;
-    }
+    } while (began - end < 0);
     return times.build().toArray();
   }
 }

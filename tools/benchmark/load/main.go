@@ -3,11 +3,13 @@
 //	load cachalot|etcd ADDRESSES GOROUTINES SECONDS
 //	load hold ADDRESSES CLIENTS SECONDS LOCKS
 //
+// The first form runs one turn, and another for each line of its input.
 // ADDRESSES are separated by commas. The certificates are those of
 // $CACHALOT_CLIENT_CERT, _KEY and _CA.
 package main
 
 import (
+	"bufio"
 	"encoding/json"
 	"log"
 	"os"
@@ -47,32 +49,29 @@ func inParallel(count int, work func(number int)) {
 	running.Wait()
 }
 
-// measurePairs gives each goroutine a key of its own, and leaves out the first fifth of the time.
+// measurePairs runs one turn. Each goroutine has a key of its own, and completes at least one pair.
 func measurePairs(take pair, goroutines int, duration time.Duration) figures {
-	must(0, take("connected"))
-	countedFrom := time.Now().Add(duration / 4)
-	end := countedFrom.Add(duration)
+	start := time.Now()
 	results := make([][]time.Duration, goroutines)
 	inParallel(goroutines, func(number int) {
 		key := "pair/" + strconv.Itoa(number)
-		for began := time.Now(); began.Before(end); {
+		for began := time.Since(start); began < duration || results[number] == nil; {
 			must(0, take(key))
-			ended := time.Now()
-			if ended.After(countedFrom) && ended.Before(end) {
-				results[number] = append(results[number], ended.Sub(began))
-			}
+			ended := time.Since(start)
+			results[number] = append(results[number], ended-began)
 			began = ended
 		}
 	})
+	taken := time.Since(start)
 	var times []time.Duration
 	for _, each := range results {
 		times = append(times, each...)
 	}
-	if len(times) == 0 {
-		log.Fatal("no pair has ended in time; measure for longer")
-	}
 	sort.Slice(times, func(i, j int) bool { return times[i] < times[j] })
-	return figures{"pairs_per_s": float64(len(times)) / duration.Seconds(), "p50_us": times[len(times)/2].Seconds() * 1e6}
+	return figures{
+		"pairs": float64(len(times)), "pairs_per_s": float64(len(times)) / taken.Seconds(),
+		"p50_us": times[len(times)/2].Seconds() * 1e6, "p99_us": times[len(times)*99/100].Seconds() * 1e6,
+	}
 }
 
 func main() {
@@ -84,7 +83,10 @@ func main() {
 	addresses, clients := strings.Split(os.Args[2], ","), must(strconv.Atoi(os.Args[3]))
 	duration := must(time.ParseDuration(os.Args[4] + "s"))
 	if connect := systems[os.Args[1]]; connect != nil {
-		must(0, output.Encode(measurePairs(connect(addresses), clients, duration)))
+		take, input := connect(addresses), bufio.NewScanner(os.Stdin)
+		for isAsked := true; isAsked; isAsked = input.Scan() {
+			must(0, output.Encode(measurePairs(take, clients, duration)))
+		}
 	} else if os.Args[1] == "hold" && len(os.Args) == 6 {
 		hold(addresses, clients, duration, must(strconv.Atoi(os.Args[5])), output)
 	} else {

@@ -1,13 +1,12 @@
 """The Python load of tools:bench: pairs.py cachalot|redis ADDRESS THREADS SECONDS
 
 Each thread takes and releases a lock of its own, again and again, through one shared client.
-It prints the pairs a second and their median time, without those of the first fifth.
+It prints the figures of one turn, and of another for each line of its input.
 """
 
 import functools
 import importlib
 import json
-import statistics
 import sys
 import threading
 import time
@@ -30,18 +29,15 @@ def connect(system: str, address: str) -> Locker:
 
 
 def measure(lock: Locker, threads: int, seconds: float) -> dict[str, float]:
-    with lock("connected"):
-        counted_from = time.perf_counter() + seconds / 4
-    end = counted_from + seconds
+    start = time.perf_counter()
     results: list[list[float]] = []
 
     def work(key: str) -> None:
-        times = []
-        while (began := time.perf_counter()) < end:
+        times: list[float] = []
+        while (began := time.perf_counter()) < start + seconds or not times:
             with lock(key):
                 pass
-            if began >= counted_from:
-                times.append(time.perf_counter() - began)
+            times.append(time.perf_counter() - began)
         results.append(times)
 
     others = [threading.Thread(target=work, args=[f"pair/{n}"]) for n in range(1, threads)]
@@ -52,9 +48,23 @@ def measure(lock: Locker, threads: int, seconds: float) -> dict[str, float]:
         thread.join()
     if len(results) < threads:
         sys.exit("a thread failed")
-    pairs = [each for times in results for each in times]
-    return {"pairs_per_s": len(pairs) / seconds, "p50_us": statistics.median(pairs) * 1e6}
+    taken = time.perf_counter() - start
+    pairs = sorted(each for times in results for each in times)
+    return {
+        "pairs": len(pairs),
+        "pairs_per_s": len(pairs) / taken,
+        "p50_us": pairs[len(pairs) // 2] * 1e6,
+        "p99_us": pairs[len(pairs) * 99 // 100] * 1e6,
+    }
+
+
+def main(system: str, address: str, threads: str, seconds: str) -> None:
+    lock = connect(system, address)
+    while True:
+        print(json.dumps(measure(lock, int(threads), float(seconds))), flush=True)
+        if not sys.stdin.readline():
+            return
 
 
 if __name__ == "__main__":
-    print(json.dumps(measure(connect(*sys.argv[1:3]), int(sys.argv[3]), float(sys.argv[4]))))
+    main(*sys.argv[1:])
