@@ -50,6 +50,7 @@ public final class Pairs {
     CuratorFramework client =
         CuratorFrameworkFactory.newClient(addresses, new ExponentialBackoffRetry(100, 5));
     client.start();
+    start(() -> keepAwake(client));
     return key -> {
       InterProcessMutex mutex = new InterProcessMutex(client, "/" + key);
       return () -> {
@@ -57,6 +58,17 @@ public final class Pairs {
         mutex.release();
       };
     };
+  }
+
+  /**
+   * ZooKeeper 3.8.0 can overlook a request until another arrives (ZOOKEEPER-4537). A single thread
+   * would then wait for its session's next ping, which takes longer than a turn.
+   */
+  private static Void keepAwake(CuratorFramework client) throws Exception {
+    while (true) {
+      Thread.sleep(100);
+      client.checkExists().inBackground().forPath("/");
+    }
   }
 
   private static void runTurn(Function<String, Pair> locks, int threads, long duration)
@@ -78,8 +90,8 @@ public final class Pairs {
         all.length / seconds, all[all.length / 2] / 1e3, all[(int) (all.length * 0.99)] / 1e3);
   }
 
-  private static FutureTask<long[]> start(Callable<long[]> work) {
-    FutureTask<long[]> result = new FutureTask<>(work);
+  private static <T> FutureTask<T> start(Callable<T> work) {
+    FutureTask<T> result = new FutureTask<>(work);
     Thread thread = new Thread(result);
     thread.setDaemon(true);
     thread.start();
