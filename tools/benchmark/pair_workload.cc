@@ -2,7 +2,7 @@
 
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
+#include <time.h>
 
 #include <algorithm>
 #include <array>
@@ -262,18 +262,11 @@ double ReadKibOf(pid_t process, const std::string& label) {
   return kib;
 }
 
-// proc(5): the 14th and 15th field of stat; its second may have spaces in it.
 absl::Duration CpuTimeOf(pid_t process) {
-  std::ifstream file(absl::StrCat("/proc/", process, "/stat"));
-  std::string word;
-  while (file >> word && word.back() != ')') {
-  }
-  for (int field = 3; field < 14; ++field) file >> word;
-  double user = 0;
-  double kernel = 0;
-  file >> user >> kernel;
-  return absl::Seconds((user + kernel) /
-                       static_cast<double>(sysconf(_SC_CLK_TCK)));
+  clockid_t clock = 0;
+  timespec used = {};
+  if (clock_getcpuclockid(process, &clock) == 0) clock_gettime(clock, &used);
+  return absl::DurationFromTimespec(used);
 }
 
 absl::Duration CpuTimeOfAll(AgentCluster& cluster) {
