@@ -116,8 +116,8 @@ suite --core --reference "tests/conformance/adapters/cpp/adapter --core" \
 echo "== mutants"
 mutant 1.1 leases.js 'lease.extend(now, sentAt, validMs)' 'lease.extend(now, now, validMs)'
 mutant 1.2 leases.js 'return void this.release(lease);' 'return;'
-mutant 2.1 acquisition.js '...claim, ...channel.identity, idempotency_key,' \
-  '...claim, ...channel.identity, idempotency_key: channel.random(),'
+mutant 2.1 acquisition.js 'idempotency_key, ...claim,' \
+  'idempotency_key: channel.random(), ...claim,'
 mutant 2.2 acquisition.js '(isInDoubt || refusal ||' '(refusal ||'
 mutant 2.4 channel.js 'Math.max(retryMs, timeoutMs)' '500'
 mutant 3.4 chooser.js 'if (objection)' 'if (false)'

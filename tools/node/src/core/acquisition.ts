@@ -49,7 +49,8 @@ export function requestGrant(
     answerBy: waitEnd + channel.timeoutMs,
     retries: wish.retries,
     body: (link) => !isReady(link) ? undefined : {
-      ...claim, ...channel.identity, idempotency_key,
+      // V8 is ten times as slow to add fields to a literal that begins with a spread.
+      idempotency_key, ...claim, ...channel.identity,
       // A late copy can hold the lock for its first lease.
       ttl: duration(Math.min(terms.ttlMs, PROMISE_MAX_MS)),
       wait: waitMs ? duration(Math.min(Math.max(waitEnd - timers.now, 1), WAIT_MAX_MS)) : undefined,
