@@ -39,27 +39,36 @@ absl::StatusOr<Credentials> CredentialFiles::Load() {
         "a shared key (--key-file) and certificates (--cert) are mutually "
         "exclusive: use one of them");
   }
-  Credentials credentials;
-  const absl::Status status = Read(credentials, kAccountTimeoutAtStart);
-  if (!status.ok()) return status;
+  Credentials credentials = Read({}, kAccountTimeoutAtStart);
+  if (!problem().ok()) return problem();
   return credentials;
 }
 
-absl::Status CredentialFiles::Read(Credentials& credentials,
-                                   absl::Duration lookup_timeout) {
-  stamp_ = Stamp();
-  absl::Status status = ReadSecurity(credentials);
-  if (paths_.access_file.empty()) return status;
+Credentials CredentialFiles::Read(Groups groups,
+                                  absl::Duration lookup_timeout) {
+  Credentials credentials;
+  if (groups.security) {
+    security_.seen = security_.read = security_.Stamp();
+    security_.problem = ReadSecurity(credentials);
+  }
+  if (groups.access) {
+    access_.seen = access_.read = access_.Stamp();
+    access_.problem = ReadRules(credentials, lookup_timeout);
+  }
+  return credentials;
+}
+
+absl::Status CredentialFiles::ReadRules(Credentials& credentials,
+                                        absl::Duration lookup_timeout) {
+  if (paths_.access_file.empty()) return absl::OkStatus();
   absl::StatusOr<AccessRules> rules =
       AccessRules::Load(paths_.access_file, /*find=*/nullptr);
-  status.Update(rules.status());
-  if (rules.ok()) {
-    if (watches_) accounts_.Refresh(rules->ListAccounts(), lookup_timeout);
-    ApplyAccounts(*rules);
-    rules_ = std::make_shared<const AccessRules>(*std::move(rules));
-    credentials.rules = rules_;
-  }
-  return status;
+  if (!rules.ok()) return rules.status();
+  if (watches_) accounts_.Refresh(rules->ListAccounts(), lookup_timeout);
+  ApplyAccounts(*rules);
+  credentials.rules = rules_ =
+      std::make_shared<const AccessRules>(*std::move(rules));
+  return absl::OkStatus();
 }
 
 absl::Status CredentialFiles::ReadSecurity(Credentials& credentials) {
@@ -93,7 +102,7 @@ absl::Status CredentialFiles::Start(Use use, std::shared_ptr<Logger> log,
   log_ = std::move(log);
   watches_ = watches;
   if (!watches && rules_ != nullptr) LookUpNames();
-  if (!watches || stamp_.empty()) return absl::OkStatus();
+  if (!watches || !has_files()) return absl::OkStatus();
   absl::StatusOr<std::thread> thread = StartQuietThread([this] { Watch(); });
   if (!thread.ok()) return thread.status();
   thread_ = *std::move(thread);
@@ -102,17 +111,16 @@ absl::Status CredentialFiles::Start(Use use, std::shared_ptr<Logger> log,
 
 absl::Status CredentialFiles::Reload() {
   const std::lock_guard lock(mutex_);
-  if (stamp_.empty()) {
+  if (!has_files()) {
     return absl::FailedPreconditionError(
         "this member has no key file, certificate or access file");
   }
-  return ReadAgain(/*is_retry=*/false);
+  return ReadAgain({}, /*is_retry=*/false);
 }
 
-absl::Status CredentialFiles::ReadAgain(bool is_retry) {
-  Credentials credentials;
-  const absl::Status status = Read(credentials, kAccountTimeoutAtReload);
-  problem_ = status;
+absl::Status CredentialFiles::ReadAgain(Groups groups, bool is_retry) {
+  Credentials credentials = Read(groups, kAccountTimeoutAtReload);
+  absl::Status status = problem();
   use_(std::move(credentials), status);
   if (status.ok()) {
     LogTo(log_.get(), LogEvent::kKeysRead, [] {
@@ -132,7 +140,7 @@ void CredentialFiles::LookUpNames() {
   auto rules = std::make_shared<AccessRules>(*rules_);
   if (!ApplyAccounts(*rules)) return;
   rules_ = std::move(rules);
-  use_({.rules = rules_}, problem_);
+  use_({.rules = rules_}, problem());
 }
 
 bool CredentialFiles::ApplyAccounts(AccessRules& rules) const {
@@ -144,19 +152,21 @@ bool CredentialFiles::ApplyAccounts(AccessRules& rules) const {
 }
 
 // stat(2) follows links, which Kubernetes exchanges, and inotify(7) does not.
-std::string CredentialFiles::Stamp() const {
-  const CertificateFiles& files = paths_.certificates;
+std::string CredentialFiles::Group::Stamp() const {
   std::string stamp;
-  for (const std::string* path :
-       {&paths_.key_file, &paths_.access_file, &files.cert, &files.key,
-        &files.ca, &files.crl}) {
-    if (path->empty()) continue;
+  for (const std::string& path : paths) {
+    if (path.empty()) continue;
     struct stat info = {};
-    stat(path->c_str(), &info);
+    stat(path.c_str(), &info);
     absl::StrAppend(&stamp, info.st_ino, " ", info.st_size, " ",
                     info.st_ctim.tv_sec, " ", info.st_ctim.tv_nsec, "\n");
   }
   return stamp;
+}
+
+bool CredentialFiles::Group::Look() {
+  const std::string before = std::exchange(seen, Stamp());
+  return seen == before;
 }
 
 void CredentialFiles::Watch() {
@@ -164,15 +174,16 @@ void CredentialFiles::Watch() {
   constexpr int kLooksPerRetry = 30;
   constexpr int kLooksPerLookUp = 10;
   std::unique_lock lock(mutex_);
-  std::string last = stamp_;
   for (int64_t look = 1; !has_stopped_.wait_for(
            lock, std::chrono::seconds(1), [this] { return is_stopping_; });
        ++look) {
-    const std::string stamp = Stamp();
-    // Somebody may still be writing.
-    if (std::exchange(last, stamp) != stamp) continue;
-    if (stamp != stamp_ || (!problem_.ok() && look % kLooksPerRetry == 0)) {
-      ReadAgain(/*is_retry=*/stamp == stamp_).IgnoreError();
+    // Somebody may still be writing the others.
+    const Groups settled = {security_.Look(), access_.Look()};
+    const bool has_news =
+        (settled.security && security_.seen != security_.read) ||
+        (settled.access && access_.seen != access_.read);
+    if (has_news || (!problem().ok() && look % kLooksPerRetry == 0)) {
+      ReadAgain(settled, /*is_retry=*/!has_news).IgnoreError();
     } else if (rules_ != nullptr) {
       if (look % kLooksPerLookUp == 0)
         accounts_.Refresh(rules_->ListAccounts(), absl::ZeroDuration());

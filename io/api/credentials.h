@@ -8,6 +8,7 @@
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -59,15 +60,38 @@ class CredentialFiles {
   absl::Status Reload();
 
  private:
-  absl::Status Read(Credentials& credentials, absl::Duration lookup_timeout);
+  // Files that are read together. One group does not wait for the other.
+  struct Group {
+    // Returns whether no file has changed since the last look.
+    bool Look();
+    // Changes when one of the files does; empty if there are none.
+    std::string Stamp() const;
+
+    std::vector<std::string> paths;
+    std::string seen;      // the stamp at the last look
+    std::string read;      // the stamp of what was read last
+    absl::Status problem;  // of that
+  };
+  struct Groups {
+    bool security = true;
+    bool access = true;
+  };
+
+  Credentials Read(Groups groups, absl::Duration lookup_timeout);
+  absl::Status ReadRules(Credentials& credentials,
+                         absl::Duration lookup_timeout);
   absl::Status ReadSecurity(Credentials& credentials);
   // With the mutex. `is_retry`: a failure is no news.
-  absl::Status ReadAgain(bool is_retry);
+  absl::Status ReadAgain(Groups groups, bool is_retry);
   // With the mutex. Users and groups come and go while the file stays.
   void LookUpNames();
   bool ApplyAccounts(AccessRules& rules) const;
-  // Changes when one of the files does; empty if there are none.
-  std::string Stamp() const;
+  bool has_files() const {
+    return !security_.read.empty() || !access_.read.empty();
+  }
+  absl::Status problem() const {
+    return security_.problem.ok() ? access_.problem : security_.problem;
+  }
   void Watch();
 
   const Paths paths_;
@@ -81,8 +105,10 @@ class CredentialFiles {
   std::mutex mutex_;  // guards the rest
   std::condition_variable has_stopped_;
   bool is_stopping_ = false;
-  std::string stamp_;                         // of what was read last
-  absl::Status problem_;                      // of that
+  Group security_ = {{paths_.key_file, paths_.certificates.cert,
+                      paths_.certificates.key, paths_.certificates.ca,
+                      paths_.certificates.crl}};
+  Group access_ = {{paths_.access_file}};
   std::shared_ptr<const AccessRules> rules_;  // those in force; may be null
 };
 

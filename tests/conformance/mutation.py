@@ -22,7 +22,8 @@ from tests.conformance.virtual_world import VirtualWorld
 # A mutant that hangs is caught after this time.
 _PATIENCE_S = 8
 _PYTHON_CORE = (
-    "acquisition", "calls", "channel", "chooser", "holder", "lease", "leases", "shared", "timers",
+    "acquisition", "calls", "channel", "chooser", "holder", "lease", "leases", "passing", "shared",
+    "timers",
 )
 _PYTHON_DRIVER = "clock", "connection", "driver", "grant", "loan", "transport"
 PARTS = "core", "certificates", "driver"

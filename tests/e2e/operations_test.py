@@ -292,6 +292,27 @@ class OperationsTest(unittest.TestCase):
             self.assertEqual(each.wait(PATIENCE_S), 0)
         self.assertNotIn("lost", [event["event"] for event in lock("k")["events"]])
 
+    def test_a_revocation_applies_while_the_access_file_keeps_changing(self):
+        for words in (["ca"], ["node", "n1"], ["client", "web"]):
+            output_of(PROGRAM, "cert", *words, "--dir", self.folder)
+        access, clients = self.folder / "access", free_address()
+        access.write_text(f"cert:web read *\nuser:{os.geteuid()} acquire,administer *\n")
+
+        def files(name):
+            cert, key = self.folder / f"{name}.pem", self.folder / f"{name}.key"
+            return ["--cert", cert, "--key", key, "--ca", self.folder / "ca.pem"]
+
+        def is_refused():
+            access.touch()
+            command = [PROGRAM, "locks", "--agent", clients, "--timeout=1s", *files("web")]
+            return run(*command).returncode != 0
+
+        flags = ["--clients", clients, "--access-file", access, "--crl", self.folder / "crl.pem"]
+        self.start("--state-dir", self.data, *flags, *files("n1"))
+        await_true("the first request", lambda: not is_refused())
+        output_of(PROGRAM, "cert", "revoke", "web", "--dir", self.folder)
+        await_true("the revocation", is_refused)
+
     def test_a_founder_that_declines_to_vote_is_refused_by_print_config(self):
         flags = ["--name", "a", "--founders", "a,b,c", "--vote", "never", "--print-config"]
         refusal = run(PROGRAM, "agent", "--bind", free_address(), *flags).stderr
