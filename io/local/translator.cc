@@ -38,7 +38,11 @@ void Translator::Take(FastInstant now, ClientCodec::Step step) {
     is_answering_ = true;
   }
   is_concurrent_ |= !step.concurrent.empty();
-  absl::c_move(step.concurrent, std::back_inserter(concurrent_));
+  if (concurrent_.empty()) {
+    concurrent_ = std::move(step.concurrent);
+  } else {
+    absl::c_move(step.concurrent, std::back_inserter(concurrent_));
+  }
   const bool is_timed = !closes_ && !is_answering_ && codec_->is_receiving();
   deadline_ = is_timed ? std::min(deadline_, now + kRequestTimeMax)
                        : FastInstant::Never();

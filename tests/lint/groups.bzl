@@ -65,5 +65,6 @@ TIDY_GROUPS = {
         "//tests/engine/node:tests_body",
         "//tests/purity:tests_body",
         "//tests/released:tests_body",
+        "//tests/tools/http:cost_body",
     ],
 }

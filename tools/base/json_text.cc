@@ -13,12 +13,6 @@ std::string Base64Name(const std::string& name) {
 
 }  // namespace
 
-Json ObjectWithRoom(size_t fields) {
-  Json object = Json::object();
-  object.get_ref<Json::object_t&>().reserve(fields);
-  return object;
-}
-
 void AddText(Json& object, const std::string& name, absl::string_view text) {
   if (IsUtf8(text)) {
     object[name] = std::string(text);

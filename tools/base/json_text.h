@@ -11,10 +11,6 @@ namespace cachalot::tools {
 // In the order in which they are added: a reader finds what matters first.
 using Json = nlohmann::ordered_json;
 
-// An empty object with room for so many fields. One that grows copies its
-// fields, with all that is in them, because their names are constant.
-Json ObjectWithRoom(size_t fields);
-
 // Adds text that may hold any bytes (a key, an owner, a name) to an object,
 // without loss: as the string `name`, if it is UTF-8, which is all that a JSON
 // string can hold (RFC 8259). Otherwise `name` is Escape(text), for people, and

@@ -108,5 +108,6 @@ def cachalot_development_deps():
         "libevent",
         "nlohmann_json",
         "rapidcheck",
+        "rapidjson",
         "tomlplusplus",
     ])

@@ -15,5 +15,6 @@ room(
         "//tools/json",
         "@http_parser",
         "@nlohmann_json//:json",
+        "@rapidjson",
     ],
 )

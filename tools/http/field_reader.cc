@@ -2,7 +2,6 @@
 
 #include <cmath>
 #include <limits>
-#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
@@ -21,9 +20,17 @@ namespace {
 
 constexpr size_t kQuotedBytesMax = 64;
 constexpr char kBase64Suffix[] = "_base64";
+constexpr char kNotAToken[] =
+    "is not a token; send the decimal string that /v1/acquire returned";
 
-std::optional<absl::Duration> FromSeconds(double seconds) {
-  if (!std::isfinite(seconds) || seconds < 0) return std::nullopt;
+std::optional<absl::Duration> DurationOf(const Field& value) {
+  if (value.type == Field::Type::kString) {
+    if (const auto duration = ParseTypedDuration(value.text)) return duration;
+  }
+  double seconds = 0;
+  if (!absl::SimpleAtod(value.text, &seconds) || !std::isfinite(seconds) ||
+      seconds < 0)
+    return std::nullopt;
   return absl::Seconds(seconds);
 }
 
@@ -34,49 +41,52 @@ std::string QuoteInput(absl::string_view text) {
                       text.size() > kQuotedBytesMax ? "..." : "", "\"");
 }
 
-FieldReader::FieldReader(const Json* object, Source source, std::string path)
-    : object_(*object), source_(source), path_(std::move(path)) {}
+FieldReader::FieldReader(const Field* object, Source source)
+    : object_(*object), source_(source) {}
 
-std::optional<std::string> FieldReader::String(absl::string_view name,
-                                               size_t bytes_max) {
-  const Json* const value = Find(name);
+std::optional<absl::string_view> FieldReader::String(absl::string_view name,
+                                                     size_t bytes_max) {
+  const Field* const value = Find(name);
   if (value == nullptr) return std::nullopt;
-  if (value->is_string())
-    return Bounded(name, value->get<std::string>(), bytes_max);
-  Fail(name, "must be a string");
-  return std::nullopt;
+  if (value->type != Field::Type::kString) {
+    Fail(name, "must be a string");
+    return std::nullopt;
+  }
+  if (!CheckSize(name, value->text.size(), bytes_max)) return std::nullopt;
+  return value->text;
 }
 
 std::optional<std::string> FieldReader::Text(absl::string_view name,
                                              size_t bytes_max) {
   constexpr size_t kAnySize = std::numeric_limits<size_t>::max();
   // Beside the encoded form the plain one is escaped, and may be longer.
-  std::optional<std::string> text = String(name, kAnySize);
+  std::optional<std::string> text(String(name, kAnySize));
   asked_.back().is_text = true;
-  const std::string* const encoded_name = FindEncoded(name);
-  const std::optional<std::string> encoded =
-      encoded_name == nullptr ? std::nullopt : String(*encoded_name, kAnySize);
+  const Field* const companion = FindEncoded(name);
+  const std::optional<absl::string_view> encoded =
+      companion == nullptr ? std::nullopt : String(companion->name, kAnySize);
   // In a query, a + that is not percent-encoded has become a space. The decoder
   // would skip it, and yield another key.
   if (encoded.has_value() &&
       !absl::Base64Unescape(source_ == Source::kQuery
                                 ? absl::StrReplaceAll(*encoded, {{" ", "+"}})
-                                : *encoded,
+                                : std::string(*encoded),
                             &text.emplace())) {
-    Fail(*encoded_name, "must be in base64 (RFC 4648, section 4)");
+    Fail(companion->name, "must be in base64 (RFC 4648, section 4)");
     return std::nullopt;
   }
-  if (!text.has_value()) return std::nullopt;
-  return Bounded(name, *std::move(text), bytes_max);
+  if (text.has_value() && !CheckSize(name, text->size(), bytes_max))
+    text.reset();
+  return text;
 }
 
 std::optional<bool> FieldReader::Boolean(absl::string_view name) {
-  const Json* const value = Find(name);
+  const Field* const value = Find(name);
   if (value == nullptr) return std::nullopt;
-  if (value->is_boolean()) return value->get<bool>();
-  const std::string* const text = QueryText(*value);
+  if (value->type == Field::Type::kBoolean) return value->text == "true";
   bool flag = false;
-  if (text != nullptr && absl::SimpleAtob(*text, &flag)) return flag;
+  if (source_ == Source::kQuery && absl::SimpleAtob(value->text, &flag))
+    return flag;
   Fail(name, "must be true or false");
   return std::nullopt;
 }
@@ -90,30 +100,21 @@ std::optional<uint32_t> FieldReader::Count(absl::string_view name,
 
 std::optional<uint64_t> FieldReader::Number(absl::string_view name,
                                             uint64_t max) {
-  const Json* const value = Find(name);
+  const Field* const value = Find(name);
   if (value == nullptr) return std::nullopt;
-  const std::string* const text = QueryText(*value);
-  uint64_t count = value->is_number_unsigned() ? value->get<uint64_t>() : 0;
-  const bool is_number = value->is_number_unsigned() ||
-                         (text != nullptr && absl::SimpleAtoi(*text, &count));
-  if (is_number && count <= max) return count;
+  std::optional<uint64_t> number = value->AsUnsigned();
+  if (source_ == Source::kQuery &&
+      !absl::SimpleAtoi(value->text, &number.emplace()))
+    number.reset();
+  if (number.has_value() && *number <= max) return number;
   Fail(name, absl::StrCat("must be an integer from 0 to ", max));
   return std::nullopt;
 }
 
 std::optional<absl::Duration> FieldReader::Duration(absl::string_view name) {
-  const Json* const value = Find(name);
+  const Field* const value = Find(name);
   if (value == nullptr) return std::nullopt;
-  const auto* const text = value->get_ptr<const std::string*>();
-  std::optional<absl::Duration> duration;
-  double seconds = 0;
-  if (value->is_number()) {
-    duration = FromSeconds(value->get<double>());
-  } else if (text != nullptr && absl::SimpleAtod(*text, &seconds)) {
-    duration = FromSeconds(seconds);
-  } else if (text != nullptr) {
-    duration = ParseTypedDuration(*text);
-  }
+  const std::optional<absl::Duration> duration = DurationOf(*value);
   if (!duration.has_value()) {
     Fail(name, R"(must be a duration with a unit, such as "30s" or "1500ms", )"
                "or a number of seconds, and not negative");
@@ -122,34 +123,40 @@ std::optional<absl::Duration> FieldReader::Duration(absl::string_view name) {
 }
 
 std::optional<FencingToken> FieldReader::Token(absl::string_view name) {
-  const Json* const value = Find(name);
+  const Field* const value = Find(name);
   if (value == nullptr) return std::nullopt;
-  const std::string* const text = QueryText(*value);
-  if (text != nullptr && text->empty()) return std::nullopt;
-  return ToToken(name, *value);
+  if (source_ == Source::kQuery && value->text.empty()) return std::nullopt;
+  const std::optional<FencingToken> token = FencingToken::Parse(value->text);
+  if (!token.has_value()) Fail(name, kNotAToken);
+  return token;
 }
 
 std::vector<FencingToken> FieldReader::Tokens(absl::string_view name,
                                               size_t count_max) {
   std::vector<FencingToken> tokens;
-  const Json* const array = FindArray(name, count_max);
+  const Field* const array = FindArray(name, count_max);
   if (array == nullptr) return tokens;
-  for (const Json& value : *array) {
-    const std::string item = absl::StrCat(name, "[", tokens.size(), "]");
-    tokens.push_back(ToToken(item, value).value_or(FencingToken()));
+  tokens.reserve(array->size);
+  for (const Field& value : *array) {
+    const std::optional<FencingToken> token = FencingToken::Parse(value.text);
+    if (!token.has_value())
+      Fail(absl::StrCat(name, "[", tokens.size(), "]"), kNotAToken);
+    tokens.push_back(token.value_or(FencingToken()));
   }
   return tokens;
 }
 
 void FieldReader::Objects(absl::string_view name, size_t count_max,
                           absl::FunctionRef<void(FieldReader&)> read) {
-  const Json* const array = FindArray(name, count_max);
+  const Field* const array = FindArray(name, count_max);
   if (array == nullptr) return;
   size_t index = 0;
-  for (const Json& value : *array) {
-    const std::string item = absl::StrCat(name, "[", index++, "]");
-    if (!value.is_object()) return Fail(item, "must be an object");
-    FieldReader fields(&value, source_, absl::StrCat(path_, item, "."));
+  for (const Field& value : *array) {
+    if (value.type != Field::Type::kObject)
+      return Fail(absl::StrCat(name, "[", index, "]"), "must be an object");
+    FieldReader fields(&value, source_);
+    fields.parent_ = this;
+    fields.index_ = index++;
     read(fields);
     status_.Update(fields.Finish());
   }
@@ -157,36 +164,35 @@ void FieldReader::Objects(absl::string_view name, size_t count_max,
 
 void FieldReader::Fail(absl::string_view name, absl::string_view problem) {
   status_.Update(absl::InvalidArgumentError(
-      absl::StrCat("\"", path_, name, "\" ", problem)));
+      absl::StrCat("\"", Path(), name, "\" ", problem)));
 }
 
 absl::Status FieldReader::Finish() const {
-  if (found_ == object_.size()) return status_;
+  if (found_ == object_.size) return status_;
   // First, because a misspelled field also looks like a missing one.
   const std::vector<std::string> known = names();
-  for (auto field = object_.begin(); field != object_.end(); ++field) {
-    if (!absl::c_linear_search(known, field.key())) {
-      return absl::InvalidArgumentError(DescribeUnknown(field.key()));
+  for (const Field& field : object_) {
+    if (!absl::c_linear_search(known, field.name)) {
+      return absl::InvalidArgumentError(
+          DescribeUnknown(std::string(field.name)));
     }
   }
   return status_;
 }
 
-const Json* FieldReader::Find(absl::string_view name) {
+const Field* FieldReader::Find(absl::string_view name) {
   asked_.push_back({name});
-  for (const auto& [key, value] : object_.get_ref<const Json::object_t&>()) {
-    if (key != name) continue;
-    ++found_;
-    return value.is_null() ? nullptr : &value;
-  }
-  return nullptr;
+  const Field* const field = object_.Find(name);
+  if (field == nullptr) return nullptr;
+  ++found_;
+  return field->type == Field::Type::kNull ? nullptr : field;
 }
 
-const std::string* FieldReader::FindEncoded(absl::string_view name) const {
-  for (const auto& [key, value] : object_.get_ref<const Json::object_t&>()) {
-    absl::string_view plain = key;
+const Field* FieldReader::FindEncoded(absl::string_view name) const {
+  for (const Field& field : object_) {
+    absl::string_view plain = field.name;
     if (absl::ConsumeSuffix(&plain, kBase64Suffix) && plain == name)
-      return &key;
+      return &field;
   }
   return nullptr;
 }
@@ -201,47 +207,32 @@ std::vector<std::string> FieldReader::names() const {
   return names;
 }
 
-const Json* FieldReader::FindArray(absl::string_view name, size_t count_max) {
-  const Json* const value = Find(name);
-  if (value == nullptr || (value->is_array() && value->size() <= count_max))
+const Field* FieldReader::FindArray(absl::string_view name, size_t count_max) {
+  const Field* const value = Find(name);
+  if (value == nullptr ||
+      (value->type == Field::Type::kArray && value->size <= count_max))
     return value;
   Fail(name, absl::StrCat("must be an array of at most ", count_max, " items"));
   return nullptr;
 }
 
-std::optional<std::string> FieldReader::Bounded(absl::string_view name,
-                                                std::string text,
-                                                size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  Fail(name,
-       absl::StrCat("has ", text.size(), " bytes; shorten it to ", bytes_max));
-  return std::nullopt;
+bool FieldReader::CheckSize(absl::string_view name, size_t bytes,
+                            size_t bytes_max) {
+  if (bytes <= bytes_max) return true;
+  Fail(name, absl::StrCat("has ", bytes, " bytes; shorten it to ", bytes_max));
+  return false;
 }
 
-std::optional<FencingToken> FieldReader::ToToken(absl::string_view name,
-                                                 const Json& value) {
-  std::optional<FencingToken> token;
-  if (value.is_string()) {
-    token = FencingToken::Parse(value.get_ref<const std::string&>());
-  } else if (value.is_number_unsigned()) {
-    token = FencingToken::Parse(absl::StrCat(value.get<uint64_t>()));
-  }
-  if (!token.has_value()) {
-    Fail(name,
-         "is not a token; send the decimal string that /v1/acquire returned");
-  }
-  return token;
-}
-
-const std::string* FieldReader::QueryText(const Json& value) const {
-  return source_ == Source::kQuery ? value.get_ptr<const std::string*>()
-                                   : nullptr;
+std::string FieldReader::Path() const {
+  if (parent_ == nullptr) return "";
+  return absl::StrCat(parent_->Path(), parent_->asked_.back().name, "[", index_,
+                      "].");
 }
 
 std::string FieldReader::DescribeUnknown(const std::string& name) const {
   const std::string text = absl::StrCat(
       "unknown ", source_ == Source::kQuery ? "parameter " : "field ",
-      QuoteInput(path_ + name));
+      QuoteInput(Path() + name));
   std::vector<std::string> plain = names();
   if (plain.empty()) return absl::StrCat(text, "; this request takes none");
   const std::string intended =

@@ -13,7 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/types/ids.h"
-#include "tools/base/json_text.h"
+#include "tools/http/field_list.h"
 
 namespace cachalot::tools {
 
@@ -28,10 +28,12 @@ class FieldReader {
   // In a query every value is a string, also a number or a boolean.
   enum class Source { kBody, kQuery };
 
-  // `object` must outlive the reader. `path` precedes names in messages.
-  FieldReader(const Json* object, Source source, std::string path = "");
+  // `object` must outlive the reader.
+  FieldReader(const Field* object, Source source);
 
-  std::optional<std::string> String(absl::string_view name, size_t bytes_max);
+  // The result lasts as long as the object.
+  std::optional<absl::string_view> String(absl::string_view name,
+                                          size_t bytes_max);
   // A string that may hold any bytes: the inverse of AddText().
   std::optional<std::string> Text(absl::string_view name, size_t bytes_max);
   std::optional<bool> Boolean(absl::string_view name);
@@ -62,22 +64,21 @@ class FieldReader {
   };
 
   // Null if the field is absent.
-  const Json* Find(absl::string_view name);
-  // The name of the companion of `name` in the object; null if there is none.
-  const std::string* FindEncoded(absl::string_view name) const;
-  const Json* FindArray(absl::string_view name, size_t count_max);
-  std::optional<std::string> Bounded(absl::string_view name, std::string text,
-                                     size_t bytes_max);
-  std::optional<FencingToken> ToToken(absl::string_view name,
-                                      const Json& value);
-  // The value if it is a string of a query; otherwise null.
-  const std::string* QueryText(const Json& value) const;
+  const Field* Find(absl::string_view name);
+  // The companion of `name` in the object; null if there is none.
+  const Field* FindEncoded(absl::string_view name) const;
+  const Field* FindArray(absl::string_view name, size_t count_max);
+  bool CheckSize(absl::string_view name, size_t bytes, size_t bytes_max);
+  // What precedes a name in a message, such as "also[2].".
+  std::string Path() const;
   std::string DescribeUnknown(const std::string& name) const;
 
-  const Json& object_;
+  const Field& object_;
   const Source source_;
-  const std::string path_;
-  absl::InlinedVector<Asked, 16> asked_;
+  // For an item of Objects(): the reader that was last asked for its array.
+  const FieldReader* parent_ = nullptr;
+  size_t index_ = 0;  // in that array
+  absl::InlinedVector<Asked, 24> asked_;
   size_t found_ = 0;  // of the object's fields
   absl::Status status_;
 };

@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -35,7 +34,6 @@ struct Framing {
 
 void AppendResponse(std::string& bytes, const HttpResponse& response,
                     const Framing& framing, absl::Time now) {
-  const std::string line = ToLine(response.body);
   const int code = static_cast<int>(response.status);
   absl::StrAppend(&bytes, "HTTP/1.1 ", code, " ",
                   http_status_str(static_cast<http_status>(code)),
@@ -44,7 +42,7 @@ void AppendResponse(std::string& bytes, const HttpResponse& response,
                   "\r\nContent-Type: application/json"
                   "\r\nCache-Control: no-store"
                   "\r\nContent-Length: ",
-                  line.size() + 1, "\r\n");
+                  response.body.size() + 1, "\r\n");
   if (!response.allow.empty())
     absl::StrAppend(&bytes, "Allow: ", response.allow, "\r\n");
   if (framing.closes) {
@@ -53,7 +51,7 @@ void AppendResponse(std::string& bytes, const HttpResponse& response,
     bytes += "Connection: keep-alive\r\n";
   }
   bytes += "\r\n";
-  if (framing.has_body) absl::StrAppend(&bytes, line, "\n");
+  if (framing.has_body) absl::StrAppend(&bytes, response.body, "\n");
 }
 
 class HttpCodec final : public ClientCodec {
@@ -151,12 +149,12 @@ class HttpCodec final : public ClientCodec {
 
   void Dispatch(const HttpRequest& http, Step& step) {
     if (http.path == kStreamPath) return Upgrade(http, step);
-    std::variant<LocalRequest, HttpResponse> result = ToLocalRequest(http);
-    if (const auto* const refusal = std::get_if<HttpResponse>(&result)) {
+    LocalRequest& request = step.request.emplace();
+    if (const std::optional<HttpResponse> refusal =
+            ReadRequest(http, request)) {
+      step.request.reset();
       return Respond(*refusal, Framing::Of(http), step);
     }
-    LocalRequest& request =
-        step.request.emplace(std::get<LocalRequest>(std::move(result)));
     request.id = ++last_id_;
     open_ = OpenRequest{RequestSummary::Of(request), Framing::Of(http)};
   }

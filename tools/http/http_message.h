@@ -4,8 +4,6 @@
 #include <optional>
 #include <string>
 
-#include "tools/base/json_text.h"
-
 namespace cachalot::tools {
 
 enum class HttpStatus {
@@ -39,7 +37,7 @@ struct HttpRequest {
 
 struct HttpResponse {
   HttpStatus status = HttpStatus::kOk;
-  Json body = ObjectWithRoom(8);
+  std::string body;   // a JSON object in one line
   std::string allow;  // with kMethodNotAllowed
 };
 

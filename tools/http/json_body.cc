@@ -1,93 +1,87 @@
 #include "tools/http/json_body.h"
 
+#include <cmath>
 #include <string>
 #include <utility>
 
-#include "absl/container/inlined_vector.h"
-#include "absl/status/status.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "io/os/escape.h"
+#include "rapidjson/reader.h"
+#include "tools/base/json_text.h"
 #include "tools/http/field_reader.h"
 
 namespace cachalot::tools {
 namespace {
 
-constexpr char kSendObject[] =
-    R"(send one JSON object in UTF-8, such as {"key": "report", "ttl": "30s"})";
-
-// Of an acquire.
-constexpr size_t kUsualFields = 8;
-
-// Builds a document as Json::parse() does, but stops at the limits.
-class BoundedBuilder final : public Json::json_sax_t {
+// Passes the events of RapidJSON to a FieldList, and stops at the limits, which
+// also bounds the parser's recursion.
+//
+// RapidJSON neither converts numbers nor checks UTF-8 here, because Debian's
+// version 1.1.0 is not safe in either with hostile input.
+class FieldCollector
+    : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, FieldCollector> {
  public:
-  explicit BoundedBuilder(Json* root) : next_(root) {}
+  static constexpr unsigned kFlags =
+      rapidjson::kParseInsituFlag | rapidjson::kParseNumbersAsStringsFlag;
 
+  explicit FieldCollector(FieldList* fields) : fields_(*fields) {}
+
+  // Empty if the parser has stopped at invalid JSON.
   const std::string& error() const { return error_; }
 
-  bool null() override { return Add(nullptr); }
-  bool boolean(bool value) override { return Add(value); }
-  bool number_integer(number_integer_t value) override { return Add(value); }
-  bool number_unsigned(number_unsigned_t value) override { return Add(value); }
-  bool number_float(number_float_t value, const string_t& /*text*/) override {
-    return Add(value);
+  bool Null() { return Add(Field::Type::kNull); }
+  bool Bool(bool value) {
+    return Add(Field::Type::kBoolean, value ? "true" : "false");
   }
-  bool string(string_t& value) override { return Add(value); }
-  bool binary(binary_t& /*value*/) override { return false; }  // not in JSON
-  bool start_object(size_t /*size*/) override {
-    return Open(ObjectWithRoom(kUsualFields));
+  bool RawNumber(const char* data, size_t size, bool /*copy*/) {
+    double number = 0;
+    return absl::SimpleAtod({data, size}, &number) && std::isfinite(number) &&
+           Add(Field::Type::kNumber, {data, size});
   }
-  bool start_array(size_t /*size*/) override { return Open(Json::array()); }
-  bool end_object() override { return Close(); }
-  bool end_array() override { return Close(); }
+  bool String(const char* data, size_t size, bool /*copy*/) {
+    return IsUtf8({data, size}) && Add(Field::Type::kString, {data, size});
+  }
+  bool StartObject() { return Open(Field::Type::kObject); }
+  bool StartArray() { return Open(Field::Type::kArray); }
+  bool EndObject(size_t /*size*/) { return Close(); }
+  bool EndArray(size_t /*size*/) { return Close(); }
 
-  bool key(string_t& name) override {
-    if (open_.back()->size() == kJsonFieldsMax) {
+  bool Key(const char* data, size_t size, bool /*copy*/) {
+    name_ = {data, size};
+    if (!IsUtf8(name_)) return false;
+    if (fields_.innermost().size == kJsonFieldsMax) {
       return Fail(absl::StrCat("an object has more than ", kJsonFieldsMax,
                                " fields; send only the documented fields"));
     }
-    const auto [field, is_new] = open_.back()->emplace(name, nullptr);
-    if (!is_new) {
-      return Fail(absl::StrCat("the field ", QuoteInput(name),
+    if (fields_.innermost().Find(name_) != nullptr) {
+      return Fail(absl::StrCat("the field ", QuoteInput(name_),
                                " is repeated; send it once"));
     }
-    next_ = &*field;
     return true;
   }
 
-  bool parse_error(size_t position, const std::string& /*token*/,
-                   const Json::exception& /*error*/) override {
-    return Fail(absl::StrCat("the body is not valid JSON at byte ", position,
-                             "; ", kSendObject));
-  }
-
  private:
-  bool Add(Json value) {
-    if (++values_ > kJsonValuesMax) {
+  bool Add(Field::Type type, absl::string_view text = {}) {
+    if (fields_.size() == kJsonValuesMax) {
       return Fail(
           absl::StrCat("the body has more than ", kJsonValuesMax,
                        " JSON values; send only the documented fields"));
     }
-    if (!open_.empty() && open_.back()->is_array()) {
-      next_ = &open_.back()->emplace_back();
-    }
-    *next_ = std::move(value);
+    fields_.Add(type, std::exchange(name_, {}), text);
     return true;
   }
 
-  bool Open(Json container) {
-    if (open_.size() == kJsonDepthMax) {
-      return Fail(
-          absl::StrCat("the body is nested more than ", kJsonDepthMax,
-                       " levels deep; send only the documented fields"));
-    }
-    if (!Add(std::move(container))) return false;
-    open_.push_back(next_);
-    return true;
+  bool Open(Field::Type type) {
+    if (fields_.depth() < kJsonDepthMax) return Add(type);
+    return Fail(absl::StrCat("the body is nested more than ", kJsonDepthMax,
+                             " levels deep; send only the documented fields"));
   }
 
   bool Close() {
-    open_.pop_back();
+    fields_.Close();
     return true;
   }
 
@@ -96,31 +90,70 @@ class BoundedBuilder final : public Json::json_sax_t {
     return false;
   }
 
-  // The unfinished containers. Only the last one grows, so none of them moves.
-  absl::InlinedVector<Json*, kJsonDepthMax> open_;
-  Json* next_;  // where the next value goes
-  size_t values_ = 0;
+  FieldList& fields_;
+  absl::string_view name_;  // of the next value
   std::string error_;
 };
 
+// Finds the byte that a refusal names. RapidJSON's own offset depends on its
+// version, and does not point at a byte that is not UTF-8.
+struct ErrorLocator final : Json::json_sax_t {
+  bool null() override { return true; }
+  bool boolean(bool /*value*/) override { return true; }
+  bool number_integer(number_integer_t /*value*/) override { return true; }
+  bool number_unsigned(number_unsigned_t /*value*/) override { return true; }
+  bool number_float(number_float_t /*value*/,
+                    const string_t& /*text*/) override {
+    return true;
+  }
+  bool string(string_t& /*value*/) override { return true; }
+  bool binary(binary_t& /*value*/) override { return true; }
+  bool start_object(size_t /*size*/) override { return true; }
+  bool start_array(size_t /*size*/) override { return true; }
+  bool end_object() override { return true; }
+  bool end_array() override { return true; }
+  bool key(string_t& /*name*/) override { return true; }
+  bool parse_error(size_t position, const std::string& /*token*/,
+                   const Json::exception& /*error*/) override {
+    byte = position;
+    return false;
+  }
+
+  size_t byte = 0;
+};
+
+absl::Status RefuseBody(absl::string_view problem) {
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the body ", problem,
+      R"(; send one JSON object in UTF-8, such as {"key": "report", "ttl": "30s"})"));
+}
+
 }  // namespace
 
-absl::StatusOr<Json> ParseJsonBody(absl::string_view body) {
-  const auto refuse = [](absl::string_view what) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the body ", what, "; ", kSendObject));
-  };
-  if (body.empty()) return refuse("is empty");
+absl::Status ParseJsonBody(absl::string_view body, FieldList& fields) {
+  if (body.empty()) return RefuseBody("is empty");
   // The JSON parser would take a zero byte for the end of the body.
   if (absl::StrContains(body, '\0'))
-    return refuse("has zero bytes, as UTF-16 does");
-  Json root;
-  BoundedBuilder builder(&root);
-  if (!Json::sax_parse(body.begin(), body.end(), &builder)) {
-    return absl::InvalidArgumentError(builder.error());
+    return RefuseBody("has zero bytes, as UTF-16 does");
+  rapidjson::InsituStringStream text(
+      fields.Keep(absl::StripPrefix(body, "\xef\xbb\xbf")));
+  FieldCollector collector(&fields);
+  const rapidjson::ParseResult result =
+      rapidjson::Reader().Parse<FieldCollector::kFlags>(text, collector);
+  if (!collector.error().empty())
+    return absl::InvalidArgumentError(collector.error());
+  if (result.IsError()) {
+    ErrorLocator locator;
+    // Only RapidJSON refuses a huge exponent in a small number, as in 0e999.
+    const bool is_located =
+        !Json::sax_parse(body.begin(), body.end(), &locator);
+    return RefuseBody(
+        absl::StrCat("is not valid JSON at byte ",
+                     is_located ? locator.byte : result.Offset() + 1));
   }
-  if (!root.is_object()) return refuse("is not an object");
-  return root;
+  if (fields.root().type != Field::Type::kObject)
+    return RefuseBody("is not an object");
+  return absl::OkStatus();
 }
 
 }  // namespace cachalot::tools

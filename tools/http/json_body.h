@@ -3,9 +3,9 @@
 
 #include <cstddef>
 
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "tools/base/json_text.h"
+#include "tools/http/field_list.h"
 
 namespace cachalot::tools {
 
@@ -17,8 +17,9 @@ inline constexpr size_t kJsonFieldsMax = 64;  // of one object
 
 // Reads a body that is one JSON object in UTF-8, with or without a byte order
 // mark.
+// REQUIRES: `fields` is new.
 // Errors: InvalidArgument (it is not, repeats a field, or exceeds a limit).
-absl::StatusOr<Json> ParseJsonBody(absl::string_view body);
+absl::Status ParseJsonBody(absl::string_view body, FieldList& fields);
 
 }  // namespace cachalot::tools
 

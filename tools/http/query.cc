@@ -1,7 +1,6 @@
 #include "tools/http/query.h"
 
 #include <optional>
-#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -14,15 +13,17 @@
 namespace cachalot::tools {
 namespace {
 
-std::optional<std::string> PercentDecode(absl::string_view text) {
+// Writes the bytes at `out`, which it advances by at most the size of `text`.
+std::optional<absl::string_view> PercentDecode(absl::string_view text,
+                                               char*& out) {
   const auto is_hex_at = [text](size_t at) {
     return at < text.size() &&
            absl::ascii_isxdigit(static_cast<unsigned char>(text[at]));
   };
-  std::string bytes;
+  const char* const first = out;
   for (size_t at = 0; at < text.size(); ++at) {
     if (text[at] != '%') {
-      bytes += text[at] == '+' ? ' ' : text[at];
+      *out++ = text[at] == '+' ? ' ' : text[at];
       continue;
     }
     int byte = 0;
@@ -30,38 +31,43 @@ std::optional<std::string> PercentDecode(absl::string_view text) {
         !absl::SimpleHexAtoi(text.substr(at + 1, 2), &byte)) {
       return std::nullopt;
     }
-    bytes += static_cast<char>(byte);
+    *out++ = static_cast<char>(byte);
     at += 2;
   }
-  return bytes;
+  return absl::string_view(first, static_cast<size_t>(out - first));
 }
 
 }  // namespace
 
-absl::StatusOr<Json> ParseQuery(absl::string_view query) {
-  Json parameters = Json::object();
+absl::Status ParseQuery(absl::string_view query, FieldList& fields) {
+  char* out = fields.Keep(query);
+  fields.Add(Field::Type::kObject, "", "");
   for (const absl::string_view part :
        absl::StrSplit(query, '&', absl::SkipEmpty())) {
-    if (parameters.size() == kQueryParametersMax) {
+    if (fields.root().size == kQueryParametersMax) {
       return absl::InvalidArgumentError(
           absl::StrCat("the query has more than ", kQueryParametersMax,
                        " parameters; send only the documented ones"));
     }
     const std::pair<absl::string_view, absl::string_view> encoded =
         absl::StrSplit(part, absl::MaxSplits('=', 1));
-    const std::optional<std::string> name = PercentDecode(encoded.first);
-    const std::optional<std::string> value = PercentDecode(encoded.second);
+    const std::optional<absl::string_view> name =
+        PercentDecode(encoded.first, out);
+    const std::optional<absl::string_view> value =
+        PercentDecode(encoded.second, out);
     if (!name.has_value() || !value.has_value()) {
       return absl::InvalidArgumentError(
           absl::StrCat("invalid percent-encoding in ", QuoteInput(part),
                        "; write a percent sign as %25"));
     }
-    if (!parameters.emplace(*name, *value).second) {
+    if (fields.root().Find(*name) != nullptr) {
       return absl::InvalidArgumentError(absl::StrCat(
           "the parameter ", QuoteInput(*name), " is repeated; send it once"));
     }
+    fields.Add(Field::Type::kString, *name, *value);
   }
-  return parameters;
+  fields.Close();
+  return absl::OkStatus();
 }
 
 }  // namespace cachalot::tools

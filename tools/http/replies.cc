@@ -8,7 +8,6 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/agent/replies.h"
 #include "io/api/lock_query.h"
 #include "io/os/escape.h"
 #include "tools/http/cursor.h"
@@ -65,109 +64,114 @@ ErrorKind KindOf(Outcome outcome) {
           "the request may have taken effect; retry it to find out"};
 }
 
-void AddValidity(Json& body, const AgentReply& reply) {
+void AddValidTime(JsonWriter& body, absl::Duration validity) {
   // Rounds down: a client is never promised more than it has.
-  body["valid_ms"] =
-      std::max<int64_t>(0, absl::ToInt64Milliseconds(reply.belief));
-  if (reply.loss == LossReason::kNone) return;
-  Json& must_release = body["must_release"];
-  must_release["reason"] = LossReasonName(reply.loss);
-  AddText(must_release, "text",
-          reply.loss_text.empty() ? reply.answer.text : reply.loss_text);
+  body.Add("valid_ms",
+           std::max<int64_t>(0, absl::ToInt64Milliseconds(validity)));
 }
 
-void AddLease(Json& body, const std::string& key, FencingToken token,
+void AddLoss(JsonWriter& body, LossReason loss, absl::string_view loss_text,
+             absl::string_view answer_text) {
+  if (loss == LossReason::kNone) return;
+  body.AddObject("must_release", [&] {
+    body.Add("reason", LossReasonName(loss));
+    body.AddText("text", loss_text.empty() ? answer_text : loss_text);
+  });
+}
+
+void AddValidity(JsonWriter& body, const AgentReply& reply) {
+  AddValidTime(body, reply.belief);
+  AddLoss(body, reply.loss, reply.loss_text, reply.answer.text);
+}
+
+void AddLease(JsonWriter& body, const std::string& key, FencingToken token,
               const LocalReply& reply) {
-  AddText(body, "key", key);
+  body.AddText("key", key);
   AddToken(body, token);
   AddValidity(body, reply);
-  body["portable"] = reply.is_portable;
+  body.Add("portable", reply.is_portable);
 }
 
-// A result of /v1/renew-many, or a notice.
-Json LeaseReportToJson(const LeaseReport& report, bool is_notice) {
-  Json body = ObjectWithRoom(4);
-  body["outcome"] = OutcomeName(report.outcome);
-  if (is_notice) AddText(body, "key", report.key);
+enum class LeaseList { kRenewed, kNotices, kMissing };
+
+template <LeaseList kList>
+void WriteLeaseReport(JsonWriter& body, const LeaseReport& report) {
+  body.Add("outcome", OutcomeName(report.outcome));
+  if (kList == LeaseList::kNotices) body.AddText("key", report.key);
   if (!report.token.IsNone()) AddToken(body, report.token);
   if (!report.idempotency_key.empty())
-    body["idempotency_key"] = report.idempotency_key;
-  if (!report.text.empty()) AddText(body, "text", report.text);
-  if (report.outcome == Outcome::kOk || report.loss != LossReason::kNone) {
-    AddValidity(body, ToAgentReply(LeaseReport(report)));
-  }
-  if (is_notice || report.outcome != Outcome::kOk) body.erase("valid_ms");
-  return body;
+    body.Add("idempotency_key", report.idempotency_key);
+  if (!report.text.empty()) body.AddText("text", report.text);
+  if (kList == LeaseList::kRenewed && report.outcome == Outcome::kOk)
+    AddValidTime(body, report.belief);
+  AddLoss(body, report.loss, report.loss_text, report.text);
 }
 
 // AddText() for an array: if any value is not UTF-8, all are in base64 too.
-void AddValues(Json& body, const std::vector<std::string>& values) {
-  for (const std::string& value : values) {
-    body["values"].push_back(IsUtf8(value) ? value : Escape(value));
-  }
-  if (absl::c_all_of(values, IsUtf8)) return;
-  for (const std::string& value : values) {
-    body["values_base64"].push_back(absl::Base64Escape(value));
-  }
+void AddValues(JsonWriter& body, const std::vector<std::string>& values) {
+  if (values.empty()) return;
+  if (absl::c_all_of(values, IsUtf8)) return body.Add("values", values);
+  body.AddArray("values", [&] {
+    for (const std::string& value : values)
+      body.Value(IsUtf8(value) ? value : Escape(value));
+  });
+  body.AddArray("values_base64", [&] {
+    for (const std::string& value : values)
+      body.Value(absl::Base64Escape(value));
+  });
 }
 
-void AddLockState(Json& body, const LockState& lock, bool with_events) {
-  body["locks"] = ListToJson(lock.holders, LockToJson);
-  body["waiters"] = ListToJson(lock.waiters, WaiterToJson);
-  body["more"] = lock.more;
+void AddLockState(JsonWriter& body, const LockState& lock, bool with_events) {
+  body.AddList("locks", lock.holders, WriteLock);
+  body.AddList("waiters", lock.waiters, WriteWaiter);
+  body.Add("more", lock.more);
   if (!lock.value.empty()) {
-    AddText(body, "value", lock.value);
-    body["value_stays"] = lock.value_stays;
+    body.AddText("value", lock.value);
+    body.Add("value_stays", lock.value_stays);
   }
   if (lock.delay_remaining > absl::ZeroDuration()) {
-    body["delay_ms"] = absl::ToInt64Milliseconds(lock.delay_remaining);
+    body.Add("delay_ms", absl::ToInt64Milliseconds(lock.delay_remaining));
   }
-  body["cursor"] = FormatCursor(lock.cursor);
-  if (with_events) body["events"] = ListToJson(lock.events, EventToJson);
+  body.Add("cursor", FormatCursor(lock.cursor));
+  if (with_events) body.AddList("events", lock.events, WriteEvent);
 }
 
-void AddGreeting(Json& body, const Greeting& greeting) {
-  AddText(body, "name", greeting.member_name);
-  body["id"] = greeting.member.ToString();
-  body["cluster"] =
-      greeting.cluster.IsNone() ? "" : greeting.cluster.ToString();
-  AddText(body, "cluster_name", greeting.cluster_name);
-  body["ready"] = greeting.is_ready();
-  AddText(body, "caller", greeting.caller);
-  if (!greeting.outage.empty()) AddText(body, "text", greeting.outage);
-  for (const std::string& scope : greeting.scopes) {
-    if (IsUtf8(scope)) body["scopes"].push_back(scope);
-  }
+void AddGreeting(JsonWriter& body, const Greeting& greeting) {
+  body.AddText("name", greeting.member_name);
+  body.Add("id", greeting.member.ToString());
+  body.Add("cluster",
+           greeting.cluster.IsNone() ? "" : greeting.cluster.ToString());
+  body.AddText("cluster_name", greeting.cluster_name);
+  body.Add("ready", greeting.is_ready());
+  body.AddText("caller", greeting.caller);
+  if (!greeting.outage.empty()) body.AddText("text", greeting.outage);
+  if (absl::c_none_of(greeting.scopes, IsUtf8)) return;
+  body.AddArray("scopes", [&] {
+    for (const std::string& scope : greeting.scopes) {
+      if (IsUtf8(scope)) body.Value(scope);
+    }
+  });
 }
 
 // Adds the fields of a reply that is kOk.
-void AddResult(Json& body, const RequestSummary& request,
+void AddResult(JsonWriter& body, const RequestSummary& request,
                const LocalReply& reply) {
   const Answer& answer = reply.answer;
   switch (request.operation) {
     case LocalOperation::kAcquire:
       AddLease(body, request.key, answer.token, reply);
-      if (reply.orders_writes) body["orders_writes"] = true;
+      if (reply.orders_writes) body.Add("orders_writes", true);
       return AddValues(body, answer.values);
     case LocalOperation::kRenewMany:
-    case LocalOperation::kAwaitNotices: {
-      const bool are_notices =
-          request.operation == LocalOperation::kAwaitNotices;
-      Json& list = body[are_notices ? "notices" : "locks"] = Json::array();
-      for (const LeaseReport& report : reply.leases) {
-        list.push_back(LeaseReportToJson(report, are_notices));
-      }
-      return;
-    }
-    case LocalOperation::kRenewShared: {
+      return body.AddList("locks", reply.leases,
+                          WriteLeaseReport<LeaseList::kRenewed>);
+    case LocalOperation::kAwaitNotices:
+      return body.AddList("notices", reply.leases,
+                          WriteLeaseReport<LeaseList::kNotices>);
+    case LocalOperation::kRenewShared:
       AddValidity(body, reply);
-      Json& list = body["missing"] = Json::array();
-      for (const LeaseReport& report : reply.leases) {
-        Json& missing = list.emplace_back(LeaseReportToJson(report, false));
-        missing.erase("valid_ms");
-      }
-      return;
-    }
+      return body.AddList("missing", reply.leases,
+                          WriteLeaseReport<LeaseList::kMissing>);
     case LocalOperation::kRenew:
       return AddLease(body, request.key, request.token, reply);
     case LocalOperation::kCheck:
@@ -177,33 +181,32 @@ void AddResult(Json& body, const RequestSummary& request,
         AddToken(body, answer.token);
       return;
     case LocalOperation::kVerify:
-      AddText(body, "key", request.key);
+      body.AddText("key", request.key);
       return AddToken(body, request.token);
     case LocalOperation::kRevoke:
-      return body.update(
-          RevokedToJson(request.key, answer.holder.value_or(LockInfo())));
+      return AddRevoked(body, request.key, answer.holder.value_or(LockInfo()));
     case LocalOperation::kGet:
       return AddLockState(body, LockState::From(answer), request.with_events);
     case LocalOperation::kListLocks:
-      body["locks"] = ListToJson(answer.locks, LockToJson);
-      body["more"] = answer.more;
+      body.AddList("locks", answer.locks, WriteLock);
+      body.Add("more", answer.more);
       return;
     case LocalOperation::kListWaiters:
-      body["waiters"] = ListToJson(answer.waiters, WaiterToJson);
-      body["more"] = answer.more;
+      body.AddList("waiters", answer.waiters, WriteWaiter);
+      body.Add("more", answer.more);
       return;
     case LocalOperation::kWatch:
-      body["events"] = ListToJson(answer.news.events, EventToJson);
-      body["cursor"] = FormatCursor(answer.news.next);
-      body["missed"] = answer.news.missed;
+      body.AddList("events", answer.news.events, WriteEvent);
+      body.Add("cursor", FormatCursor(answer.news.next));
+      body.Add("missed", answer.news.missed);
       return;
     case LocalOperation::kListMembers:
-      body["members"] = ListToJson(MembersToShow(answer.members, /*all=*/false),
-                                   MemberToJson);
+      body.AddList("members", MembersToShow(answer.members, /*all=*/false),
+                   WriteMember);
       return;
     case LocalOperation::kStatus:
       if (reply.greeting != nullptr) return AddGreeting(body, *reply.greeting);
-      if (reply.status.has_value()) body.update(StatusToJson(*reply.status));
+      if (reply.status.has_value()) WriteStatus(body, *reply.status);
       return;
     // kSetValue, kKeep and kWithdraw have no result, and the others no route.
     default:
@@ -211,42 +214,51 @@ void AddResult(Json& body, const RequestSummary& request,
   }
 }
 
+void WriteErrorBody(JsonWriter& body, const Answer& answer) {
+  const ErrorKind kind = KindOf(answer.outcome);
+  body.Add("outcome", OutcomeName(answer.outcome));
+  body.Add("effect",
+           kind.status == HttpStatus::kGatewayTimeout ? "unknown" : "refused");
+  body.AddText(
+      "text", answer.text.empty() ? absl::string_view(kind.text) : answer.text);
+  AddHolder(body, answer);
+}
+
 }  // namespace
 
 RequestSummary RequestSummary::Of(const LocalRequest& request) {
   return {.operation = request.operation,
-          .key = request.lock.key,
+          .key = request.operation == LocalOperation::kRelease
+                     ? std::string()
+                     : std::string(request.lock.key),
           .token = request.token,
           .with_events = request.with_events,
           .has_heir = !request.member.empty()};
 }
 
+HttpStatus HttpStatusOf(const LocalReply& reply) {
+  if (reply.answer.outcome == Outcome::kOk)
+    return reply.is_queued ? HttpStatus::kAccepted : HttpStatus::kOk;
+  return reply.is_denied ? HttpStatus::kForbidden
+                         : KindOf(reply.answer.outcome).status;
+}
+
+void WriteReply(JsonWriter& body, const RequestSummary& request,
+                const LocalReply& reply) {
+  if (reply.answer.outcome != Outcome::kOk)
+    return WriteErrorBody(body, reply.answer);
+  if (reply.is_queued) return body.Add("outcome", "queued");
+  body.Add("outcome", OutcomeName(Outcome::kOk));
+  AddResult(body, request, reply);
+}
+
 HttpResponse ToHttpResponse(const RequestSummary& request,
                             const LocalReply& reply) {
-  if (reply.answer.outcome != Outcome::kOk) {
-    HttpResponse response = ErrorResponse(reply.answer);
-    if (reply.is_denied) response.status = HttpStatus::kForbidden;
-    return response;
-  }
-  if (reply.is_queued) {
-    return {.status = HttpStatus::kAccepted, .body = {{"outcome", "queued"}}};
-  }
-  HttpResponse response;
-  response.body["outcome"] = OutcomeName(Outcome::kOk);
-  AddResult(response.body, request, reply);
-  return response;
+  return {HttpStatusOf(reply), ToJsonText(WriteReply, request, reply)};
 }
 
 HttpResponse ErrorResponse(const Answer& answer) {
-  const ErrorKind kind = KindOf(answer.outcome);
-  HttpResponse response = {.status = kind.status};
-  Json& body = response.body;
-  body["outcome"] = OutcomeName(answer.outcome);
-  body["effect"] =
-      kind.status == HttpStatus::kGatewayTimeout ? "unknown" : "refused";
-  body["text"] = kind.text;
-  body.update(RefusalToJson(answer));
-  return response;
+  return {KindOf(answer.outcome).status, ToJsonText(WriteErrorBody, answer)};
 }
 
 HttpResponse InvalidRequest(HttpStatus status, absl::string_view text) {

@@ -8,6 +8,7 @@
 #include "engine/types/request.h"
 #include "io/local/protocol.h"
 #include "tools/http/http_message.h"
+#include "tools/json/json_writer.h"
 
 namespace cachalot::tools {
 
@@ -17,12 +18,17 @@ struct RequestSummary {
   static RequestSummary Of(const LocalRequest& request);
 
   LocalOperation operation = LocalOperation::kStatus;
-  std::string key;
+  std::string key;  // empty for a release, whose response does not name it
   FencingToken token;
   bool with_events = false;
   bool has_heir = false;
 };
 
+HttpStatus HttpStatusOf(const LocalReply& reply);
+// Writes the fields of the response's body.
+void WriteReply(JsonWriter& body, const RequestSummary& request,
+                const LocalReply& reply);
+// The two together.
 HttpResponse ToHttpResponse(const RequestSummary& request,
                             const LocalReply& reply);
 

@@ -8,10 +8,10 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "engine/base/checksum.h"
 #include "engine/types/demand.h"
@@ -34,18 +34,24 @@ std::string ReadKey(FieldReader& fields) {
   return key;
 }
 
-void ReadKeyAndToken(FieldReader& fields, LocalRequest& request) {
-  request.lock.key = ReadKey(fields);
-  request.token = fields.Token("token").value_or(FencingToken());
-  if (request.token.IsNone()) {
+FencingToken ReadToken(FieldReader& fields) {
+  const FencingToken token = fields.Token("token").value_or(FencingToken());
+  if (token.IsNone()) {
     fields.Fail("token",
                 "is missing; send the token that /v1/acquire returned");
   }
+  return token;
+}
+
+void ReadKeyAndToken(FieldReader& fields, LocalRequest& request) {
+  request.lock.key = ReadKey(fields);
+  request.token = ReadToken(fields);
 }
 
 // Zero if there is none.
 uint64_t ReadSecret(FieldReader& fields, const char* name) {
-  const std::optional<std::string> secret = fields.String(name, kWordBytesMax);
+  const std::optional<absl::string_view> secret =
+      fields.String(name, kWordBytesMax);
   if (!secret.has_value()) return 0;
   if (secret->size() < kSecretBytesMin) {
     fields.Fail(name, absl::StrCat("is too short; send at least ",
@@ -59,7 +65,7 @@ void ReadHolder(FieldReader& fields, LocalRequest& request) {
   request.is_portable = true;
   request.secret = ReadSecret(fields, "secret");
   request.first_caller =
-      fields.String("first_caller", kWordBytesMax).value_or("");
+      std::string(fields.String("first_caller", kWordBytesMax).value_or(""));
   // Such a client passes a lifeline if it wants its death to count.
   request.has_lifeline = request.secret != 0;
 }
@@ -95,7 +101,8 @@ absl::Duration ReadWait(FieldReader& fields) {
 }
 
 LockMode ReadMode(FieldReader& fields) {
-  const std::optional<std::string> name = fields.String("mode", kWordBytesMax);
+  const std::optional<absl::string_view> name =
+      fields.String("mode", kWordBytesMax);
   if (!name.has_value()) return LockMode::kExclusive;
   const std::optional<LockMode> mode =
       ParseLockMode(absl::AsciiStrToLower(*name));
@@ -150,13 +157,13 @@ void ReadClaim(FieldReader& fields, LocalRequest& request) {
                  [&lock](FieldReader& item) {
                    lock.also.push_back({ReadKey(item), ReadDemand(item)});
                  });
-  const std::optional<std::string> idempotency_key =
+  const std::optional<absl::string_view> idempotency_key =
       fields.String("idempotency_key", kIdempotencyKeyBytesMax);
   if (idempotency_key == "") {
     fields.Fail("idempotency_key",
                 "is empty; send a random string, or omit it");
   }
-  request.idempotency_key = idempotency_key.value_or("");
+  request.idempotency_key = std::string(idempotency_key.value_or(""));
 }
 
 void RequireIdempotencyKey(FieldReader& fields, const LocalRequest& request) {
@@ -205,10 +212,7 @@ void ReadRenewMany(FieldReader& fields, LocalRequest& request) {
   request.release_on_disconnect =
       fields.Boolean("release_on_disconnect").value_or(false);
   fields.Objects("locks", kLeasesPerRequestMax, [&request](FieldReader& item) {
-    LocalRequest lock;
-    ReadKeyAndToken(item, lock);
-    request.leases.push_back(
-        {std::move(lock.lock.key), lock.token, ReadTtl(item)});
+    request.leases.push_back({ReadKey(item), ReadToken(item), ReadTtl(item)});
   });
   if (request.leases.empty()) {
     fields.Fail("locks", "is missing or empty; list the locks to renew");
@@ -321,6 +325,7 @@ void ReadHello(FieldReader& /*fields*/, LocalRequest& request) {
 
 void ReadNothing(FieldReader& /*fields*/, LocalRequest& /*request*/) {}
 
+constexpr absl::string_view kPathPrefix = "/v1/";
 constexpr HttpRoute kRoutes[] = {
     {"POST", "/v1/acquire", LocalOperation::kAcquire, ReadAcquire},
     {"POST", "/v1/renew", LocalOperation::kRenew, ReadRenew},
@@ -343,53 +348,53 @@ constexpr HttpRoute kRoutes[] = {
     {"GET", "/v1/status", LocalOperation::kStatus, ReadNothing},
 };
 
-absl::StatusOr<Json> ParseFields(const HttpRequest& http) {
+absl::Status ParseFields(const HttpRequest& http, FieldList& fields) {
   if (http.method != "POST") {
-    if (http.body.empty()) return ParseQuery(http.query);
+    if (http.body.empty()) return ParseQuery(http.query, fields);
     return absl::InvalidArgumentError(
         "a GET request takes no body; send its fields in the query");
   }
-  if (http.query.empty()) return ParseJsonBody(http.body);
+  if (http.query.empty()) return ParseJsonBody(http.body, fields);
   return absl::InvalidArgumentError(
       "a POST request takes no query; send its fields in a JSON body");
 }
 
 // Treats the header Idempotency-Key as the field of the same meaning.
-absl::Status MergeIdempotencyKey(const std::string& header, Json& object) {
-  Json& field = object["idempotency_key"];
-  if (!field.is_null() && field != header) {
+absl::Status MergeIdempotencyKey(const std::string& header, FieldList& fields) {
+  const Field* const field = fields.root().Find("idempotency_key");
+  if (field != nullptr && field->type != Field::Type::kNull &&
+      (field->type != Field::Type::kString || field->text != header)) {
     return absl::InvalidArgumentError(
         R"("idempotency_key" differs from the header Idempotency-Key; send only one of them)");
   }
-  field = header;
+  fields.SetString("idempotency_key", header);
   return absl::OkStatus();
 }
 
-absl::Status ReadRequest(const HttpRoute& route, const HttpRequest& http,
-                         LocalRequest& request) {
-  absl::StatusOr<Json> object = ParseFields(http);
-  if (!object.ok()) return object.status();
-  if (route.operation == LocalOperation::kAcquire &&
-      http.idempotency_key.has_value()) {
-    absl::Status merged = MergeIdempotencyKey(*http.idempotency_key, *object);
-    if (!merged.ok()) return merged;
-  }
-  FieldReader fields(&*object, route.method == "GET"
-                                   ? FieldReader::Source::kQuery
-                                   : FieldReader::Source::kBody);
+std::optional<HttpResponse> ReadRoute(const HttpRoute& route,
+                                      const Field& object,
+                                      FieldReader::Source source,
+                                      bool keeps_alive, LocalRequest& request) {
+  request.operation = route.operation;
+  FieldReader fields(&object, source);
   route.read(fields, request);
   // The lock would be free while its holder counts on valid_ms.
-  if (request.release_on_disconnect && !http.keeps_alive) {
+  if (request.release_on_disconnect && !keeps_alive) {
     fields.Fail("release_on_disconnect",
                 "needs a connection that stays open; use HTTP/1.1 without "
                 "\"Connection: close\"");
   }
-  return fields.Finish();
+  const absl::Status status = fields.Finish();
+  if (status.ok()) return std::nullopt;
+  return InvalidRequest(HttpStatus::kBadRequest, status.message());
 }
 
-const HttpRoute* FindRoute(absl::string_view path) {
-  const HttpRoute* const route = absl::c_find_if(
-      kRoutes, [path](const HttpRoute& each) { return each.path == path; });
+// `name` is a path without kPathPrefix.
+const HttpRoute* FindRoute(absl::string_view name) {
+  const HttpRoute* const route =
+      absl::c_find_if(kRoutes, [name](const HttpRoute& each) {
+        return each.path.substr(kPathPrefix.size()) == name;
+      });
   return route == std::end(kRoutes) ? nullptr : route;
 }
 
@@ -407,22 +412,21 @@ HttpResponse RefusePath(absl::string_view path) {
 
 absl::Span<const HttpRoute> HttpRoutes() { return kRoutes; }
 
-std::variant<LocalRequest, HttpResponse> ToLocalRequest(
-    absl::string_view route_name, const Json& body) {
-  const std::string path = absl::StrCat("/v1/", route_name);
-  const HttpRoute* const route = FindRoute(path);
-  if (route == nullptr) return RefusePath(path);
-  LocalRequest request = {.operation = route->operation};
-  FieldReader fields(&body, FieldReader::Source::kBody);
-  route->read(fields, request);
-  const absl::Status status = fields.Finish();
-  if (status.ok()) return request;
-  return InvalidRequest(HttpStatus::kBadRequest, status.message());
+std::optional<HttpResponse> ReadRequest(absl::string_view route_name,
+                                        const Field& body,
+                                        LocalRequest& request) {
+  const HttpRoute* const route = FindRoute(route_name);
+  if (route == nullptr)
+    return RefusePath(absl::StrCat(kPathPrefix, route_name));
+  return ReadRoute(*route, body, FieldReader::Source::kBody,
+                   /*keeps_alive=*/true, request);
 }
 
-std::variant<LocalRequest, HttpResponse> ToLocalRequest(
-    const HttpRequest& http) {
-  const HttpRoute* const route = FindRoute(http.path);
+std::optional<HttpResponse> ReadRequest(const HttpRequest& http,
+                                        LocalRequest& request) {
+  absl::string_view name = http.path;
+  const HttpRoute* const route =
+      absl::ConsumePrefix(&name, kPathPrefix) ? FindRoute(name) : nullptr;
   if (route == nullptr) return RefusePath(http.path);
   if (route->method != (http.method == "HEAD" ? "GET" : http.method)) {
     HttpResponse response =
@@ -432,11 +436,18 @@ std::variant<LocalRequest, HttpResponse> ToLocalRequest(
     response.allow = absl::StrCat(route->method);
     return response;
   }
-  LocalRequest request = {.operation = route->operation};
-  const absl::Status status = ReadRequest(*route, http, request);
+  FieldList fields;
+  absl::Status status = ParseFields(http, fields);
+  if (status.ok() && route->operation == LocalOperation::kAcquire &&
+      http.idempotency_key.has_value()) {
+    status = MergeIdempotencyKey(*http.idempotency_key, fields);
+  }
   if (!status.ok())
     return InvalidRequest(HttpStatus::kBadRequest, status.message());
-  return request;
+  return ReadRoute(*route, fields.root(),
+                   route->method == "GET" ? FieldReader::Source::kQuery
+                                          : FieldReader::Source::kBody,
+                   http.keeps_alive, request);
 }
 
 }  // namespace cachalot::tools

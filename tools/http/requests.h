@@ -1,11 +1,12 @@
 #ifndef TOOLS_HTTP_REQUESTS_H_
 #define TOOLS_HTTP_REQUESTS_H_
 
-#include <variant>
+#include <optional>
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "io/local/protocol.h"
+#include "tools/http/field_list.h"
 #include "tools/http/field_reader.h"
 #include "tools/http/http_message.h"
 
@@ -23,12 +24,14 @@ struct HttpRoute {
 
 absl::Span<const HttpRoute> HttpRoutes();
 
-// The request to carry out, without its id, or the response that refuses it.
-std::variant<LocalRequest, HttpResponse> ToLocalRequest(
-    const HttpRequest& http);
+// Fills in a new `request`, except for its id, or returns the response that
+// refuses it.
+std::optional<HttpResponse> ReadRequest(const HttpRequest& http,
+                                        LocalRequest& request);
 // The same for a request on a stream, such as "acquire". `body` is an object.
-std::variant<LocalRequest, HttpResponse> ToLocalRequest(
-    absl::string_view route_name, const Json& body);
+std::optional<HttpResponse> ReadRequest(absl::string_view route_name,
+                                        const Field& body,
+                                        LocalRequest& request);
 
 }  // namespace cachalot::tools
 

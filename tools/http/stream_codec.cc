@@ -3,7 +3,6 @@
 #include <charconv>
 #include <optional>
 #include <utility>
-#include <variant>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -11,19 +10,46 @@
 #include "engine/base/check.h"
 #include "tools/http/json_body.h"
 #include "tools/http/requests.h"
+#include "tools/json/json_writer.h"
 
 namespace cachalot::tools {
 namespace {
+
+// Enough for the line of a grant, unless its key or its value is long.
+constexpr size_t kUsualReplyBytes = 256;
+// Bounds what a client can make the agent reserve with empty lines.
+constexpr size_t kReservedRequestsMax = 256;
+constexpr char kReplyEnd[] = "}\n";
+
+void BeginReply(const absl::AlphaNum& id, HttpStatus status,
+                std::string& bytes) {
+  absl::StrAppend(&bytes, R"({"id":)", id, R"(,"status":)",
+                  static_cast<int>(status), R"(,"body":)");
+}
 
 // Without an id the client cannot tell which request has failed, and would wait
 // for ever. So the stream ends.
 void AppendLine(std::optional<uint64_t> id, const HttpResponse& response,
                 ClientCodec::Step& step) {
-  absl::StrAppend(&step.bytes, R"({"id":)",
-                  id.has_value() ? absl::StrCat(*id) : "null", R"(,"status":)",
-                  static_cast<int>(response.status), R"(,"body":)",
-                  ToLine(response.body), "}\n");
+  BeginReply(id.has_value() ? absl::StrCat(*id) : "null", response.status,
+             step.bytes);
+  absl::StrAppend(&step.bytes, response.body, kReplyEnd);
   step.closes = !id.has_value();
+}
+
+size_t CountLineEnds(absl::string_view bytes, size_t count_max) {
+  size_t count = 0;
+  for (size_t at = bytes.find('\n');
+       at != absl::string_view::npos && count < count_max;
+       at = bytes.find('\n', at + 1)) {
+    ++count;
+  }
+  return count;
+}
+
+std::optional<uint64_t> IdField(const Field& object) {
+  const Field* const id = object.Find("id");
+  return id == nullptr ? std::nullopt : id->AsUnsigned();
 }
 
 // The id of a line that cannot be parsed, if that is its first field.
@@ -41,13 +67,18 @@ std::optional<uint64_t> LeadingId(absl::string_view line) {
 }  // namespace
 
 void StreamCodec::Receive(absl::string_view bytes, ClientCodec::Step& step) {
+  // A request is large, so the vector should not have to move any.
+  step.concurrent.reserve(CountLineEnds(bytes, kReservedRequestsMax));
   while (!bytes.empty() && !step.closes) {
     const absl::string_view piece = bytes.substr(0, bytes.find('\n'));
     const bool ends_line = piece.size() < bytes.size();
     bytes.remove_prefix(piece.size() + (ends_line ? 1 : 0));
-    if (!is_skipping_) line_.append(piece.data(), piece.size());
-    if (line_.size() > kStreamLineBytesMax) {
-      AppendLine(LeadingId(line_),
+    absl::string_view line = is_skipping_ ? "" : piece;
+    // A line that arrives whole is not buffered.
+    if (!ends_line || !line_.empty())
+      line = line_.append(line.data(), line.size());
+    if (line.size() > kStreamLineBytesMax) {
+      AppendLine(LeadingId(line),
                  InvalidRequest(HttpStatus::kContentTooLarge,
                                 absl::StrCat("the request is too large; send "
                                              "lines of at most ",
@@ -57,29 +88,26 @@ void StreamCodec::Receive(absl::string_view bytes, ClientCodec::Step& step) {
       is_skipping_ = true;
     }
     if (!ends_line) return;
-    is_skipping_ = false;
-    TakeLine(std::exchange(line_, {}), step);
+    if (!std::exchange(is_skipping_, false)) TakeLine(line, step);
+    if (!line_.empty()) std::string().swap(line_);
   }
 }
 
 void StreamCodec::TakeLine(absl::string_view line, ClientCodec::Step& step) {
   if (absl::StripAsciiWhitespace(line).empty()) return;
-  const absl::StatusOr<Json> parsed = ParseJsonBody(line);
+  FieldList fields;
+  const absl::Status parsed = ParseJsonBody(line, fields);
   if (!parsed.ok()) {
-    return AppendLine(
-        LeadingId(line),
-        InvalidRequest(HttpStatus::kBadRequest, parsed.status().message()),
-        step);
+    return AppendLine(LeadingId(line),
+                      InvalidRequest(HttpStatus::kBadRequest, parsed.message()),
+                      step);
   }
-  const auto id_field = parsed->find("id");
-  const auto route = parsed->find("route");
-  const auto body = parsed->find("body");
-  std::optional<uint64_t> id;
-  if (id_field != parsed->end() && id_field->is_number_unsigned()) {
-    id = id_field->get<uint64_t>();
-  }
-  if (!id.has_value() || route == parsed->end() || !route->is_string() ||
-      body == parsed->end() || !body->is_object() || parsed->size() != 3) {
+  const std::optional<uint64_t> id = IdField(fields.root());
+  const Field* const route = fields.root().Find("route");
+  const Field* const body = fields.root().Find("body");
+  if (!id.has_value() || route == nullptr ||
+      route->type != Field::Type::kString || body == nullptr ||
+      body->type != Field::Type::kObject || fields.root().size != 3) {
     return AppendLine(
         id,
         InvalidRequest(
@@ -87,45 +115,50 @@ void StreamCodec::TakeLine(absl::string_view line, ClientCodec::Step& step) {
             R"(the line is not a request; send one such as {"id": 1, "route": "hello", "body": {}})"),
         step);
   }
-  std::variant<LocalRequest, HttpResponse> result =
-      *route == "withdraw"
-          ? ToWithdrawal(*body)
-          : ToLocalRequest(route->get_ref<const std::string&>(), *body);
-  if (const auto* const refusal = std::get_if<HttpResponse>(&result)) {
-    return AppendLine(id, *refusal, step);
+  LocalRequest& request = step.concurrent.emplace_back();
+  const std::optional<HttpResponse> response =
+      route->text == "withdraw" ? ReadWithdrawal(*body, request)
+                                : ReadRequest(route->text, *body, request);
+  if (response.has_value()) {
+    step.concurrent.pop_back();
+    return AppendLine(id, *response, step);
   }
-  LocalRequest& request =
-      step.concurrent.emplace_back(std::get<LocalRequest>(std::move(result)));
   request.id = ++last_id_;
   open_.try_emplace(request.id, OpenRequest{*id, RequestSummary::Of(request)});
   if (request.operation == LocalOperation::kWatch) watches_[*id] = request.id;
 }
 
-std::variant<LocalRequest, HttpResponse> StreamCodec::ToWithdrawal(
-    const Json& body) const {
-  const auto id = body.find("id");
-  if (body.size() != 1 || id == body.end() || !id->is_number_unsigned()) {
+std::optional<HttpResponse> StreamCodec::ReadWithdrawal(
+    const Field& body, LocalRequest& request) const {
+  const std::optional<uint64_t> id = IdField(body);
+  if (body.size != 1 || !id.has_value()) {
     return InvalidRequest(
         HttpStatus::kBadRequest,
         R"("withdraw" needs the id of a request for events, as in {"id": 7})");
   }
-  const auto watch = watches_.find(id->get<uint64_t>());
+  const auto watch = watches_.find(*id);
   // It may have been answered meanwhile.
   if (watch == watches_.end())
     return ToHttpResponse({.operation = LocalOperation::kWithdraw},
                           {{.answer = {.outcome = Outcome::kOk}}});
-  return LocalRequest{.operation = LocalOperation::kWithdraw,
-                      .withdrawn = watch->second};
+  request.operation = LocalOperation::kWithdraw;
+  request.withdrawn = watch->second;
+  return std::nullopt;
 }
 
 void StreamCodec::Reply(const LocalReply& reply, ClientCodec::Step& step) {
-  const auto open = open_.extract(reply.id);
-  CHECK(!open.empty()) << "request " << reply.id << " is not open";
-  const auto watch = watches_.find(open.mapped().id);
+  const auto found = open_.find(reply.id);
+  CHECK(found != open_.end()) << "request " << reply.id << " is not open";
+  const OpenRequest& open = found->second;
+  const auto watch = watches_.find(open.id);
   if (watch != watches_.end() && watch->second == reply.id)
     watches_.erase(watch);
-  AppendLine(open.mapped().id, ToHttpResponse(open.mapped().summary, reply),
-             step);
+  step.bytes.reserve(kUsualReplyBytes);
+  BeginReply(open.id, HttpStatusOf(reply), step.bytes);
+  JsonWriter body(&step.bytes);
+  body.Object([&] { WriteReply(body, open.summary, reply); });
+  step.bytes += kReplyEnd;
+  open_.erase(found);
 }
 
 }  // namespace cachalot::tools

@@ -3,13 +3,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
-#include <variant>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "io/local/client_codec.h"
-#include "tools/http/json_body.h"
+#include "tools/http/field_list.h"
+#include "tools/http/http_message.h"
 #include "tools/http/replies.h"
 
 namespace cachalot::tools {
@@ -33,9 +34,11 @@ class StreamCodec {
   };
 
   void TakeLine(absl::string_view line, ClientCodec::Step& step);
-  std::variant<LocalRequest, HttpResponse> ToWithdrawal(const Json& body) const;
+  // Fills in `request`, or returns the response if the agent is not needed.
+  std::optional<HttpResponse> ReadWithdrawal(const Field& body,
+                                             LocalRequest& request) const;
 
-  std::string line_;          // so far
+  std::string line_;          // the start of an incomplete line
   bool is_skipping_ = false;  // the rest of a line that was refused
   uint64_t last_id_ = 0;
   absl::flat_hash_map<uint64_t, OpenRequest> open_;  // by LocalRequest::id

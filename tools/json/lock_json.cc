@@ -7,147 +7,144 @@ namespace cachalot::tools {
 namespace {
 
 // "mode", or "permits" and "takes".
-void AddDemand(Json& body, const Demand& demand) {
+void AddDemand(JsonWriter& body, const Demand& demand) {
   if (demand.permits == 0) {
-    body["mode"] = LockModeName(demand.mode);
+    body.Add("mode", LockModeName(demand.mode));
   } else {
-    body["permits"] = demand.permits;
-    body["takes"] = demand.takes;
+    body.Add("permits", demand.permits);
+    body.Add("takes", demand.takes);
   }
 }
 
-Json HolderToJson(const LockInfo& lock) {
-  Json body;
-  AddText(body, "name", lock.holder_name);
-  body["id"] = lock.holder.node.ToString();
-  AddText(body, "owner", lock.owner);
+// The lock's lease, its session's, and the earlier end of the two.
+void AddTimesLeft(JsonWriter& body, const LockInfo& lock) {
+  body.Add("remaining_ms", absl::ToInt64Milliseconds(lock.remaining));
+  body.Add("lease_remaining_ms",
+           absl::ToInt64Milliseconds(lock.lease_remaining));
+  body.Add("session_remaining_ms",
+           absl::ToInt64Milliseconds(lock.session_remaining));
+}
+
+void WriteHolder(JsonWriter& body, const LockInfo& lock) {
+  body.AddText("name", lock.holder_name);
+  body.Add("id", lock.holder.node.ToString());
+  body.AddText("owner", lock.owner);
   AddTimesLeft(body, lock);
-  return body;
 }
 
 }  // namespace
 
-void AddTimesLeft(Json& body, const LockInfo& lock) {
-  body["remaining_ms"] = absl::ToInt64Milliseconds(lock.remaining);
-  body["lease_remaining_ms"] = absl::ToInt64Milliseconds(lock.lease_remaining);
-  body["session_remaining_ms"] =
-      absl::ToInt64Milliseconds(lock.session_remaining);
-}
-
-void AddToken(Json& body, const FencingToken& token) {
+void AddToken(JsonWriter& body, const FencingToken& token) {
   // As text: many readers of JSON keep 53 bits of a number.
-  body["token"] = token.ToString();
+  body.Add("token", token.ToString());
 }
 
-Json LockToJson(const LockInfo& lock) {
-  Json body;
-  AddText(body, "key", lock.key);
-  body["waiters"] = lock.waiters;
-  if (lock.has_value) body["value_stays"] = lock.value_stays;
-  if (lock.delay_remaining > absl::ZeroDuration()) {
-    body["delay_ms"] = absl::ToInt64Milliseconds(lock.delay_remaining);
+void AddHolder(JsonWriter& body, const Answer& answer) {
+  if (answer.holder.has_value()) {
+    AddToken(body, answer.holder->token);
+    body.AddObject("holder", [&] { WriteHolder(body, *answer.holder); });
   }
-  if (lock.token.IsNone()) return body;
+}
+
+void WriteLock(JsonWriter& body, const LockInfo& lock) {
+  body.AddText("key", lock.key);
+  body.Add("waiters", lock.waiters);
+  if (lock.has_value) body.Add("value_stays", lock.value_stays);
+  if (lock.delay_remaining > absl::ZeroDuration()) {
+    body.Add("delay_ms", absl::ToInt64Milliseconds(lock.delay_remaining));
+  }
+  if (lock.token.IsNone()) return;
   AddToken(body, lock.token);
-  AddText(body, "holder", lock.holder_name);
-  body["holder_id"] = lock.holder.node.ToString();
-  AddText(body, "owner", lock.owner);
+  body.AddText("holder", lock.holder_name);
+  body.Add("holder_id", lock.holder.node.ToString());
+  body.AddText("owner", lock.owner);
   if (!lock.client.empty()) {
-    AddText(body, "client", lock.client);
-    body["held_ms"] = absl::ToInt64Milliseconds(lock.held_for);
+    body.AddText("client", lock.client);
+    body.Add("held_ms", absl::ToInt64Milliseconds(lock.held_for));
   }
   AddTimesLeft(body, lock);
   AddDemand(body, lock.demand);
-  if (lock.is_cached) body["cached"] = true;
-  if (!lock.revoke_reason.empty()) AddText(body, "revoked", lock.revoke_reason);
-  if (!lock.waits_for.empty()) AddText(body, "waits_for", lock.waits_for);
-  return body;
+  if (lock.is_cached) body.Add("cached", true);
+  if (!lock.revoke_reason.empty()) body.AddText("revoked", lock.revoke_reason);
+  if (!lock.waits_for.empty()) body.AddText("waits_for", lock.waits_for);
 }
 
-Json WaiterToJson(const WaiterInfo& waiter) {
-  Json body;
-  AddText(body, "waiter", waiter.name);
-  body["node"] = waiter.session.node.ToString();
-  AddText(body, "owner", waiter.owner);
+void WriteWaiter(JsonWriter& body, const WaiterInfo& waiter) {
+  body.AddText("waiter", waiter.name);
+  body.Add("node", waiter.session.node.ToString());
+  body.AddText("owner", waiter.owner);
   if (!waiter.client.empty()) {
-    AddText(body, "client", waiter.client);
-    body["waited_ms"] = absl::ToInt64Milliseconds(waiter.waited);
+    body.AddText("client", waiter.client);
+    body.Add("waited_ms", absl::ToInt64Milliseconds(waiter.waited));
   }
   AddDemand(body, waiter.demand);
-  if (!waiter.waits_for.empty()) AddText(body, "waits_for", waiter.waits_for);
-  return body;
+  if (!waiter.waits_for.empty()) body.AddText("waits_for", waiter.waits_for);
 }
 
-Json EventToJson(const LockEvent& event) {
-  Json body;
-  body["event"] = LockEventName(event.kind);
-  AddText(body, "key", event.key);
+void WriteEvent(JsonWriter& body, const LockEvent& event) {
+  body.Add("event", LockEventName(event.kind));
+  body.AddText("key", event.key);
   if (!event.token.IsNone()) AddToken(body, event.token);
-  AddText(body, "member", event.member);
-  AddText(body, "owner", event.owner);
+  body.AddText("member", event.member);
+  body.AddText("owner", event.owner);
   AddDemand(body, event.demand);
   if (event.kind == LockEvent::Kind::kValueSet) {
-    AddText(body, "value", event.text);
+    body.AddText("value", event.text);
   }
   if (event.kind == LockEvent::Kind::kRevoked) {
-    AddText(body, "reason", event.text);
+    body.AddText("reason", event.text);
   }
-  body["age_ms"] = absl::ToInt64Milliseconds(event.age);
-  return body;
+  body.Add("age_ms", absl::ToInt64Milliseconds(event.age));
 }
 
-Json ValueToJson(const std::string& key, const LockState& lock) {
-  Json body;
-  AddText(body, "key", key);
-  AddText(body, "value", lock.value);
-  body["value_stays"] = lock.value_stays;
-  return body;
+void WriteValue(JsonWriter& body, const std::string& key,
+                const LockState& lock) {
+  body.AddText("key", key);
+  body.AddText("value", lock.value);
+  body.Add("value_stays", lock.value_stays);
 }
 
-Json StateToJson(const std::string& key, const LockState& lock) {
-  Json body = ValueToJson(key, lock);
-  body["holders"] = ListToJson(lock.holders, LockToJson);
-  body["waiters"] = ListToJson(lock.waiters, WaiterToJson);
-  body["more"] = lock.more;
-  body["delay_ms"] = absl::ToInt64Milliseconds(lock.delay_remaining);
-  body["events"] = ListToJson(lock.events, EventToJson);
-  return body;
+void WriteState(JsonWriter& body, const std::string& key,
+                const LockState& lock) {
+  WriteValue(body, key, lock);
+  body.AddList("holders", lock.holders, WriteLock);
+  body.AddList("waiters", lock.waiters, WriteWaiter);
+  body.Add("more", lock.more);
+  body.Add("delay_ms", absl::ToInt64Milliseconds(lock.delay_remaining));
+  body.AddList("events", lock.events, WriteEvent);
 }
 
-Json MemberToJson(const MemberInfo& member) {
-  Json body;
-  AddText(body, "name", member.name);
-  body["id"] = member.id.ToString();
-  body["address"] = member.address.ToString();
-  body["state"] = MemberStateName(member.state);
-  body["role"] = MemberRoleName(member.role);
-  AddText(body, "zone", member.zone);
-  body["release"] = member.release;
-  return body;
+void WriteMember(JsonWriter& body, const MemberInfo& member) {
+  body.AddText("name", member.name);
+  body.Add("id", member.id.ToString());
+  body.Add("address", member.address.ToString());
+  body.Add("state", MemberStateName(member.state));
+  body.Add("role", MemberRoleName(member.role));
+  body.AddText("zone", member.zone);
+  body.Add("release", member.release);
 }
 
-Json RefusalToJson(const Answer& answer) {
-  Json body;
-  body["outcome"] = OutcomeName(answer.outcome);
-  if (answer.holder.has_value()) {
-    AddToken(body, answer.holder->token);
-    body["holder"] = HolderToJson(*answer.holder);
-  }
-  if (!answer.text.empty()) AddText(body, "text", answer.text);
-  return body;
+void WriteRefusal(JsonWriter& body, const Answer& answer) {
+  body.Add("outcome", OutcomeName(answer.outcome));
+  AddHolder(body, answer);
+  if (!answer.text.empty()) body.AddText("text", answer.text);
 }
 
-Json RevokedToJson(const std::string& key, const LockInfo& holder) {
-  Json body;
-  body["outcome"] = OutcomeName(Outcome::kOk);
-  AddText(body, "key", key);
+void WriteRevoked(JsonWriter& body, const std::string& key,
+                  const LockInfo& holder) {
+  body.Add("outcome", OutcomeName(Outcome::kOk));
+  AddRevoked(body, key, holder);
+}
+
+void AddRevoked(JsonWriter& body, const std::string& key,
+                const LockInfo& holder) {
+  body.AddText("key", key);
   AddToken(body, holder.token);
-  AddText(body, "holder", holder.holder_name);
-  body["holder_id"] = holder.holder.node.ToString();
-  AddText(body, "owner", holder.owner);
+  body.AddText("holder", holder.holder_name);
+  body.Add("holder_id", holder.holder.node.ToString());
+  body.AddText("owner", holder.owner);
   // Its session goes on, and with it a holder that hangs.
-  body["remaining_ms"] = absl::ToInt64Milliseconds(holder.lease_remaining);
-  return body;
+  body.Add("remaining_ms", absl::ToInt64Milliseconds(holder.lease_remaining));
 }
 
 }  // namespace cachalot::tools

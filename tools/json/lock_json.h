@@ -2,37 +2,35 @@
 #define TOOLS_JSON_LOCK_JSON_H_
 
 #include <string>
-#include <vector>
 
 #include "engine/types/lock_event.h"
 #include "engine/types/member.h"
 #include "engine/types/request.h"
 #include "io/api/lock_query.h"
-#include "tools/base/json_text.h"
+#include "tools/json/json_writer.h"
 
 namespace cachalot::tools {
 
-void AddToken(Json& body, const FencingToken& token);
-// The lock's lease, its session's, and the earlier end of the two.
-void AddTimesLeft(Json& body, const LockInfo& lock);
+void AddToken(JsonWriter& body, const FencingToken& token);
+// The token and the holder that caused a refusal, if there are any.
+void AddHolder(JsonWriter& body, const Answer& answer);
 
 // What --json says of locks, events and members, in every command.
-Json LockToJson(const LockInfo& lock);
-Json WaiterToJson(const WaiterInfo& waiter);
-Json EventToJson(const LockEvent& event);
-Json ValueToJson(const std::string& key, const LockState& lock);
-Json StateToJson(const std::string& key, const LockState& lock);
-Json MemberToJson(const MemberInfo& member);
+void WriteLock(JsonWriter& body, const LockInfo& lock);
+void WriteWaiter(JsonWriter& body, const WaiterInfo& waiter);
+void WriteEvent(JsonWriter& body, const LockEvent& event);
+void WriteValue(JsonWriter& body, const std::string& key,
+                const LockState& lock);
+void WriteState(JsonWriter& body, const std::string& key,
+                const LockState& lock);
+void WriteMember(JsonWriter& body, const MemberInfo& member);
 // An answer that is not kOk.
-Json RefusalToJson(const Answer& answer);
-Json RevokedToJson(const std::string& key, const LockInfo& holder);
-
-template <typename Item>
-Json ListToJson(const std::vector<Item>& items, Json (*to_json)(const Item&)) {
-  Json list = Json::array();
-  for (const Item& item : items) list.push_back(to_json(item));
-  return list;
-}
+void WriteRefusal(JsonWriter& body, const Answer& answer);
+void WriteRevoked(JsonWriter& body, const std::string& key,
+                  const LockInfo& holder);
+// The same without the outcome.
+void AddRevoked(JsonWriter& body, const std::string& key,
+                const LockInfo& holder);
 
 }  // namespace cachalot::tools
 

@@ -15,42 +15,47 @@
 namespace cachalot::tools {
 namespace {
 
-Json SurvivalToJson(const Survival& survival) {
-  Json body;
-  body["deaths"] = survival.deaths;
-  body["has_majority"] = survival.has_majority;
-  body["voters_alive"] = survival.alive_count();
-  body["voters"] = Json::array();
-  for (const Survival::Voter& voter : survival.voters) {
-    Json& each = body["voters"].emplace_back(Json::object());
-    AddText(each, "name", voter.name);
-    each["id"] = voter.id.ToString();
-    each["address"] = voter.address.ToString();
-    each["alive"] = voter.is_alive;
-    each["lacks_log"] = voter.lacks_log;
-    AddText(each, "zone", voter.zone);
-  }
-  body["zones"] = ZonesToJson(survival);
-  return body;
+void WriteVoter(JsonWriter& body, const Survival::Voter& voter) {
+  body.AddText("name", voter.name);
+  body.Add("id", voter.id.ToString());
+  body.Add("address", voter.address.ToString());
+  body.Add("alive", voter.is_alive);
+  body.Add("lacks_log", voter.lacks_log);
+  body.AddText("zone", voter.zone);
 }
 
-Json OutageToJson(const Outage& outage) {
-  Json body;
-  body["kind"] = OutageKindName(outage.kind);
-  body["leaderless_ms"] = absl::ToInt64Milliseconds(outage.leaderless);
-  body["hears_nobody"] = outage.hears_nobody;
-  body["voters"] = outage.voters;
-  body["missing"] = Json::array();
-  for (const MissingVoter& voter : outage.missing) {
-    Json& each = body["missing"].emplace_back(Json::object());
-    AddText(each, "name", voter.name);
-    each["id"] = voter.id.ToString();
-    each["address"] = voter.address.ToString();
-    each["silent_ms"] = absl::ToInt64Milliseconds(voter.silent);
-  }
+void WriteSurvival(JsonWriter& body, const Survival& survival) {
+  body.Add("deaths", survival.deaths);
+  body.Add("has_majority", survival.has_majority);
+  body.Add("voters_alive", survival.alive_count());
+  body.AddList("voters", survival.voters, WriteVoter);
+  body.AddList("zones", survival.zones, WriteZone);
+}
+
+void WriteMissingVoter(JsonWriter& body, const MissingVoter& voter) {
+  body.AddText("name", voter.name);
+  body.Add("id", voter.id.ToString());
+  body.Add("address", voter.address.ToString());
+  body.Add("silent_ms", absl::ToInt64Milliseconds(voter.silent));
+}
+
+void WriteOutage(JsonWriter& body, const Outage& outage) {
+  body.Add("kind", OutageKindName(outage.kind));
+  body.Add("leaderless_ms", absl::ToInt64Milliseconds(outage.leaderless));
+  body.Add("hears_nobody", outage.hears_nobody);
+  body.Add("voters", outage.voters);
+  body.AddList("missing", outage.missing, WriteMissingVoter);
   const std::string text = DescribeOutage(outage);
-  if (!text.empty()) body["text"] = text;
-  return body;
+  if (!text.empty()) body.Add("text", text);
+}
+
+void WriteLimits(JsonWriter& body, const std::vector<LimitUse>& limits) {
+  for (const LimitUse& limit : limits) {
+    body.AddObject(limit.name, [&] {
+      body.Add("used", limit.used);
+      body.Add("max", limit.max);
+    });
+  }
 }
 
 // Whether a member counts: it is there, or its vote is still needed.
@@ -63,82 +68,75 @@ bool Counts(const MemberInfo& member) {
 
 }  // namespace
 
-Json ZonesToJson(const Survival& survival) {
-  Json zones = Json::array();
-  for (const Survival::Zone& zone : survival.zones) {
-    Json& each = zones.emplace_back(Json::object());
-    AddText(each, "name", zone.name);
-    each["voters"] = zone.voters;
-    each["loss_tolerated"] = zone.is_loss_tolerated;
-  }
-  return zones;
+void WriteZone(JsonWriter& body, const Survival::Zone& zone) {
+  body.AddText("name", zone.name);
+  body.Add("voters", zone.voters);
+  body.Add("loss_tolerated", zone.is_loss_tolerated);
 }
 
-Json StatusToJson(const AgentStatus& status) {
-  Json body;
-  AddText(body, "name", status.name);
-  body["id"] = status.id.ToString();
-  body["address"] = status.address.ToString();
-  body["cluster"] = status.cluster.IsNone() ? "" : status.cluster.ToString();
-  AddText(body, "cluster_name", status.cluster_name);
-  body["token_base"] = status.token_base.ToString();
-  body["token_lead_ms"] = absl::ToInt64Milliseconds(status.token_lead);
-  body["joined"] = status.standing.joined;
-  body["has_leader"] = status.standing.has_leader;
-  body["has_session"] = status.standing.has_session;
-  body["ready"] = IsReady(status);
-  body["unanswered_ms"] = absl::ToInt64Milliseconds(status.stalled);
-  AddText(body, "zone", status.zone);
-  body["round_trip_ms"] = absl::ToInt64Milliseconds(
-      absl::Ceil(status.round_trip, absl::Milliseconds(1)));
-  body["election_timeout_ms"] =
-      absl::ToInt64Milliseconds(status.election_timeout);
-  body["role"] = MemberRoleName(status.role);
-  body["term"] = status.term.value();
-  body["leader"] = status.leader.IsNone() ? "" : status.leader.ToString();
-  body["commit"] = status.commit.value();
-  body["applied"] = status.applied.value();
-  body["members_alive"] = status.members_alive;
-  body["survival"] = SurvivalToJson(status.survival);
-  body["outage"] = OutageToJson(status.outage);
-  body["problems"] = status.problems;
-  body["release"] = status.release;
-  body["upgrade"] = UpgradeToJson(status.upgrade);
-  body["orphaned_values"] = status.orphaned_values;
-  body["other_clusters"] = status.other_clusters;
-  body["duplicates"] = status.duplicates;
-  AddText(body, "state_dir", status.memory.state_dir);
-  body["remembered"] =
-      status.memory.cluster.IsNone() ? "" : status.memory.cluster.ToString();
-  body["has_left"] = status.memory.has_left;
-  body["awaited_voters"] = status.memory.awaited_voters;
-  body["seeds"] = Json::array();
-  for (const Address& seed : status.seeds) {
-    body["seeds"].push_back(seed.ToString());
-  }
-  body["quarantine_ms"] = absl::ToInt64Milliseconds(status.quarantine);
+void WriteStatus(JsonWriter& body, const AgentStatus& status) {
+  body.AddText("name", status.name);
+  body.Add("id", status.id.ToString());
+  body.Add("address", status.address.ToString());
+  body.Add("cluster", status.cluster.IsNone() ? "" : status.cluster.ToString());
+  body.AddText("cluster_name", status.cluster_name);
+  body.Add("token_base", status.token_base.ToString());
+  body.Add("token_lead_ms", absl::ToInt64Milliseconds(status.token_lead));
+  body.Add("joined", status.standing.joined);
+  body.Add("has_leader", status.standing.has_leader);
+  body.Add("has_session", status.standing.has_session);
+  body.Add("ready", IsReady(status));
+  body.Add("unanswered_ms", absl::ToInt64Milliseconds(status.stalled));
+  body.AddText("zone", status.zone);
+  body.Add("round_trip_ms", absl::ToInt64Milliseconds(absl::Ceil(
+                                status.round_trip, absl::Milliseconds(1))));
+  body.Add("election_timeout_ms",
+           absl::ToInt64Milliseconds(status.election_timeout));
+  body.Add("role", MemberRoleName(status.role));
+  body.Add("term", status.term.value());
+  body.Add("leader", status.leader.IsNone() ? "" : status.leader.ToString());
+  body.Add("commit", status.commit.value());
+  body.Add("applied", status.applied.value());
+  body.Add("members_alive", status.members_alive);
+  body.AddObject("survival", [&] { WriteSurvival(body, status.survival); });
+  body.AddObject("outage", [&] { WriteOutage(body, status.outage); });
+  body.Add("problems", status.problems);
+  body.Add("release", status.release);
+  body.AddObject("upgrade", [&] { WriteUpgrade(body, status.upgrade); });
+  body.Add("orphaned_values", status.orphaned_values);
+  body.Add("other_clusters", status.other_clusters);
+  body.Add("duplicates", status.duplicates);
+  body.AddText("state_dir", status.memory.state_dir);
+  body.Add("remembered", status.memory.cluster.IsNone()
+                             ? ""
+                             : status.memory.cluster.ToString());
+  body.Add("has_left", status.memory.has_left);
+  body.Add("awaited_voters", status.memory.awaited_voters);
+  body.AddArray("seeds", [&] {
+    for (const Address& seed : status.seeds) body.Value(seed.ToString());
+  });
+  body.Add("quarantine_ms", absl::ToInt64Milliseconds(status.quarantine));
   const std::string to_do = WhatToDo(status);
   const bool is_lost = status.outage.kind == Outage::Kind::kMajorityLost;
-  body["to_do"] =
-      to_do.empty() && is_lost ? DescribeOutage(status.outage) : to_do;
-  body["locks"] = status.locks;
-  for (const LimitUse& limit : status.limits) {
-    body["limits"][limit.name] = {{"used", limit.used}, {"max", limit.max}};
-  }
-  body["elections_won"] = status.elections_won;
-  body["snapshots_sent"] = status.snapshots_sent;
-  body["snapshots_installed"] = status.snapshots_installed;
-  body["frames_received"] = status.frames_received;
-  body["datagrams_received"] = status.datagrams_received;
-  body["longest_turn_ms"] = absl::ToInt64Milliseconds(status.longest_turn);
-  body["busiest_turn_ms"] = absl::ToInt64Milliseconds(status.busiest_turn);
-  body["saves"] = status.saves.saves;
-  body["saving_ms"] = absl::ToInt64Milliseconds(status.saves.total);
-  body["longest_save_ms"] = absl::ToInt64Milliseconds(status.saves.longest);
-  for (const Dropped& dropped : kDropped) {
-    body["dropped"][dropped.name] = status.*dropped.counter;
-  }
-  return body;
+  body.Add("to_do",
+           to_do.empty() && is_lost ? DescribeOutage(status.outage) : to_do);
+  body.Add("locks", status.locks);
+  if (!status.limits.empty())
+    body.AddObject("limits", [&] { WriteLimits(body, status.limits); });
+  body.Add("elections_won", status.elections_won);
+  body.Add("snapshots_sent", status.snapshots_sent);
+  body.Add("snapshots_installed", status.snapshots_installed);
+  body.Add("frames_received", status.frames_received);
+  body.Add("datagrams_received", status.datagrams_received);
+  body.Add("longest_turn_ms", absl::ToInt64Milliseconds(status.longest_turn));
+  body.Add("busiest_turn_ms", absl::ToInt64Milliseconds(status.busiest_turn));
+  body.Add("saves", status.saves.saves);
+  body.Add("saving_ms", absl::ToInt64Milliseconds(status.saves.total));
+  body.Add("longest_save_ms", absl::ToInt64Milliseconds(status.saves.longest));
+  body.AddObject("dropped", [&] {
+    for (const Dropped& dropped : kDropped)
+      body.Add(dropped.name, status.*dropped.counter);
+  });
 }
 
 std::vector<MemberInfo> MembersToShow(std::vector<MemberInfo> members,

@@ -5,13 +5,13 @@
 
 #include "engine/types/member.h"
 #include "io/telemetry/agent_status.h"
-#include "tools/base/json_text.h"
+#include "tools/json/json_writer.h"
 
 namespace cachalot::tools {
 
 // The output of `status --json`.
-Json StatusToJson(const AgentStatus& status);
-Json ZonesToJson(const Survival& survival);
+void WriteStatus(JsonWriter& body, const AgentStatus& status);
+void WriteZone(JsonWriter& body, const Survival::Zone& zone);
 
 // The members that `members` lists, ordered by name and then by id. Without
 // `all`, it omits those that have failed or left and are not voters.

@@ -12,6 +12,14 @@
 #include "io/os/escape.h"
 
 namespace cachalot::tools {
+namespace {
+
+void WriteMemberRelease(JsonWriter& body, const MemberInfo& member) {
+  body.AddText("name", member.name);
+  body.Add("release", member.release);
+}
+
+}  // namespace
 
 std::string UpgradeInWords(const UpgradeStatus& upgrade) {
   using enum UpgradeStatus::State;
@@ -60,25 +68,20 @@ std::string ReleasesInWords(const UpgradeStatus& upgrade) {
   return Escape(absl::StrJoin(parts, "; "));
 }
 
-Json UpgradeToJson(const UpgradeStatus& upgrade) {
+void WriteUpgrade(JsonWriter& body, const UpgradeStatus& upgrade) {
   constexpr std::array kStates = {"unknown", "final", "mixed", "pending",
                                   "held"};
-  Json body;
-  body["state"] = kStates.at(static_cast<size_t>(upgrade.state));
-  body["held"] = upgrade.is_held;
-  body["pending"] = upgrade.pending;
-  body["finalizes_in_ms"] = nullptr;
+  body.Add("state", kStates.at(static_cast<size_t>(upgrade.state)));
+  body.Add("held", upgrade.is_held);
+  body.Add("pending", upgrade.pending);
   if (upgrade.state == UpgradeStatus::State::kPending) {
-    body["finalizes_in_ms"] = absl::ToInt64Milliseconds(upgrade.finalizes_in);
+    body.Add("finalizes_in_ms",
+             absl::ToInt64Milliseconds(upgrade.finalizes_in));
+  } else {
+    body.Add("finalizes_in_ms", nullptr);
   }
-  body["waits_for"] = upgrade.older;
-  body["members"] = Json::array();
-  for (const MemberInfo& member : upgrade.members) {
-    Json& each = body["members"].emplace_back(Json::object());
-    AddText(each, "name", member.name);
-    each["release"] = member.release;
-  }
-  return body;
+  body.Add("waits_for", upgrade.older);
+  body.AddList("members", upgrade.members, WriteMemberRelease);
 }
 
 }  // namespace cachalot::tools

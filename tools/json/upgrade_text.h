@@ -4,7 +4,7 @@
 #include <string>
 
 #include "engine/types/member.h"
-#include "tools/base/json_text.h"
+#include "tools/json/json_writer.h"
 
 namespace cachalot::tools {
 
@@ -12,7 +12,7 @@ namespace cachalot::tools {
 std::string UpgradeInWords(const UpgradeStatus& upgrade);
 // "0.10.0: n3; 0.11.0: n1, n2", escaped.
 std::string ReleasesInWords(const UpgradeStatus& upgrade);
-Json UpgradeToJson(const UpgradeStatus& upgrade);
+void WriteUpgrade(JsonWriter& body, const UpgradeStatus& upgrade);
 
 }  // namespace cachalot::tools
 

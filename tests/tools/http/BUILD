@@ -15,11 +15,24 @@ room_tests(
         "openapi.json",
         "//tools/docs:http.md",
     ],
+    exclude = ["cost_test.cc"],
     helpers = ["exchange.h"],
     deps = [
         "//engine/types",
         "//io/local",
         "//tools/base",
+        "//tools/http",
+    ],
+)
+
+# A program of its own, because it replaces operator new.
+room_tests(
+    name = "cost",
+    srcs = ["cost_test.cc"],
+    options = {"cost_test": {"tags": ["uninstrumented"]}},
+    deps = [
+        "//io/local",
+        "//tests/engine/budget:counted",
         "//tools/http",
     ],
 )

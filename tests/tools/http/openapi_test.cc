@@ -14,6 +14,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/tools/http/exchange.h"
+#include "tools/http/field_list.h"
 #include "tools/http/field_reader.h"
 #include "tools/http/requests.h"
 #include "tools/http/stream_codec.h"
@@ -247,7 +248,7 @@ TEST_F(OpenApiTest, HasExactlyTheRoutesEachWithItsOwnId) {
 }
 
 TEST_F(OpenApiTest, HasExactlyTheFieldsThatTheCodecReads) {
-  const Json empty = Json::object();
+  const Field empty = {.type = Field::Type::kObject};
   for (const HttpRoute& route : HttpRoutes()) {
     FieldReader fields(&empty, FieldReader::Source::kBody);
     LocalRequest request;

@@ -16,6 +16,7 @@
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
+#include "tools/json/json_writer.h"
 #include "tools/json/lock_json.h"
 
 namespace cachalot::tools {
@@ -154,9 +155,9 @@ ExitCode Refuse(const ClientOptions& options, absl::string_view doing,
                 const Answer& answer) {
   if (options.json) {
     // The exit code says more than that nobody reads the rest.
-    static_cast<void>(
-        WriteJson(RefusalToJson(answer), WaitDeadline::After(options.timeout))
-            .ok());
+    static_cast<void>(WriteJson(ObjectToJson(WriteRefusal, answer),
+                                WaitDeadline::After(options.timeout))
+                          .ok());
   } else {
     Complain(RefusalInWords(doing, answer));
   }

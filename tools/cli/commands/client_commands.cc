@@ -25,6 +25,7 @@
 #include "tools/base/table.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/ask.h"
+#include "tools/json/json_writer.h"
 #include "tools/json/lock_json.h"
 #include "tools/json/memory_text.h"
 #include "tools/json/status_json.h"
@@ -120,8 +121,9 @@ ExitCode ListQueue(const ClientOptions& options, const std::string& key) {
   if (options.json) {
     Json body;
     AddText(body, "key", key);
-    if (answer.holder.has_value()) body["lock"] = LockToJson(*answer.holder);
-    body["waiters"] = ListToJson(answer.waiters, WaiterToJson);
+    if (answer.holder.has_value())
+      body["lock"] = ObjectToJson(WriteLock, *answer.holder);
+    body["waiters"] = ListToJson(answer.waiters, WriteWaiter);
     return Finish(WriteJson(body));
   }
   Table table({"PLACE", "WAITER", "MODE", "OWNER", "CLIENT"});
@@ -143,7 +145,7 @@ ExitCode ListLocks(const ClientOptions& options,
   if (!asked.reply.has_value()) return asked.exit_code;
   const std::vector<LockInfo>& locks = asked.reply->answer.locks;
   if (options.json) {
-    return Finish(WriteJson({{"locks", ListToJson(locks, LockToJson)}}));
+    return Finish(WriteJson({{"locks", ListToJson(locks, WriteLock)}}));
   }
   if (arguments.unheld) return Finish(WriteOutput(UnheldInWords(locks)));
   Table table({"KEY", "HOLDER", "MODE", "LEASE LEFT", "SESSION LEFT", "WAITERS",
@@ -167,7 +169,7 @@ ExitCode ListMembers(const ClientOptions& options,
   const std::vector<MemberInfo> members =
       MembersToShow(asked.reply->answer.members, arguments.all);
   if (options.json) {
-    return Finish(WriteJson({{"members", ListToJson(members, MemberToJson)}}));
+    return Finish(WriteJson({{"members", ListToJson(members, WriteMember)}}));
   }
   const bool has_zones = absl::c_any_of(
       members, [](const auto& member) { return !member.zone.empty(); });
@@ -203,7 +205,7 @@ ExitCode ShowStatus(const ClientOptions& options) {
   }
   const AgentStatus& status = *asked.reply->status;
   if (options.json) {
-    return Finish(WriteJson(StatusToJson(status)));
+    return Finish(WriteJson(ObjectToJson(WriteStatus, status)));
   }
   Table table({"name", Escape(status.name)});
   table.Add({"id", status.id.ToString()});

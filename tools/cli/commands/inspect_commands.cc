@@ -15,6 +15,7 @@
 #include "tools/base/output.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/command_session.h"
+#include "tools/json/json_writer.h"
 #include "tools/json/lock_json.h"
 #include "tools/replay/replay_command.h"
 
@@ -146,7 +147,7 @@ ExitCode Explain(const ClientOptions& options,
                             : Get(options, keys[i], {arguments.local, i == 0});
     if (!asked.reply.has_value()) return asked.exit_code;
     const LockState lock = LockState::From(asked.reply->answer);
-    body["locks"].push_back(StateToJson(keys[i], lock));
+    body["locks"].push_back(ObjectToJson(WriteState, keys[i], lock));
     absl::StrAppend(&words, InWords(keys[i], lock));
     for (const LockInfo& holder : lock.holders) follow(holder.waits_for);
     for (const WaiterInfo& waiter : lock.waiters) follow(waiter.waits_for);
@@ -159,7 +160,8 @@ ExitCode ShowValue(const ClientOptions& options,
   const Asked asked = Get(options, arguments.key, {arguments.local});
   if (!asked.reply.has_value()) return asked.exit_code;
   const LockState lock = LockState::From(asked.reply->answer);
-  if (options.json) return Finish(WriteJson(ValueToJson(arguments.key, lock)));
+  if (options.json)
+    return Finish(WriteJson(ObjectToJson(WriteValue, arguments.key, lock)));
   return Finish(WriteOutput(
       isatty(STDOUT_FILENO) == 1 ? Escape(lock.value) + "\n" : lock.value));
 }
@@ -177,7 +179,7 @@ ExitCode Watch(const ClientOptions& options,
                              : WriteOutput(absl::StrCat(word, "\n"));
     }
     for (const LockEvent& event : news.events) {
-      written = options.json ? WriteJson(EventToJson(event))
+      written = options.json ? WriteJson(ObjectToJson(WriteEvent, event))
                              : WriteOutput(InWords(event) + "\n");
       if (!written.ok() || ++count == arguments.count) return Finish(written);
     }

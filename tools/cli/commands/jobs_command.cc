@@ -9,12 +9,12 @@
 #include "absl/time/clock.h"
 #include "engine/types/backup.h"
 #include "io/os/escape.h"
+#include "tools/base/json_text.h"
 #include "tools/base/output.h"
 #include "tools/base/table.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/command_session.h"
 #include "tools/cli/client/job_list.h"
-#include "tools/json/lock_json.h"
 
 namespace cachalot::tools {
 namespace {
@@ -93,9 +93,10 @@ std::string HistoryOf(const JobView& job) {
 
 ExitCode PrintJobs(const ClientOptions& options, const JobList& list) {
   if (options.json) {
-    return Finish(WriteJson({{"outcome", "ok"},
-                             {"jobs", ListToJson(list.jobs, JobToJson)},
-                             {"more", list.more}}));
+    Json jobs = Json::array();
+    for (const JobView& job : list.jobs) jobs.push_back(JobToJson(job));
+    return Finish(WriteJson(
+        {{"outcome", "ok"}, {"jobs", std::move(jobs)}, {"more", list.more}}));
   }
   Table table({"JOB", "STATE", "SCHEDULE", "ZONE", "NEXT TICK", "LAST START",
                "HOST", "DURATION", "EXIT"});

@@ -28,6 +28,7 @@
 #include "tools/base/words.h"
 #include "tools/cli/client/command_lock.h"
 #include "tools/cli/client/command_session.h"
+#include "tools/json/json_writer.h"
 #include "tools/json/lock_json.h"
 
 namespace cachalot::tools {
@@ -142,7 +143,7 @@ absl::Status WriteDone(const ClientOptions& options, absl::string_view done,
     Json body;
     body["outcome"] = OutcomeName(Outcome::kOk);
     AddText(body, "key", arguments.key);
-    if (!token.IsNone()) AddToken(body, token);
+    if (!token.IsNone()) body.update(ObjectToJson(AddToken, token));
     return WriteJson(body, deadline);
   }
   if (arguments.print_token) {
@@ -295,7 +296,8 @@ ExitCode Revoke(const ClientOptions& options,
   const LockInfo holder = asked.reply->answer.holder.value_or(LockInfo());
   const WaitDeadline deadline = WaitDeadline::After(options.timeout);
   if (options.json) {
-    return Finish(WriteJson(RevokedToJson(arguments.key, holder), deadline));
+    return Finish(
+        WriteJson(ObjectToJson(WriteRevoked, arguments.key, holder), deadline));
   }
   return Finish(WriteOutput(
       absl::StrCat(

@@ -27,6 +27,7 @@
 #include "tools/base/output.h"
 #include "tools/cli/client/job_list.h"
 #include "tools/cli/client/overview.h"
+#include "tools/json/json_writer.h"
 #include "tools/json/lock_json.h"
 #include "tools/json/status_json.h"
 #include "tools/json/upgrade_text.h"
@@ -155,14 +156,15 @@ Json ToJson(const Overview& view, const std::string& key) {
   body["voters"] = status.survival.voters.size();
   body["voters_alive"] = status.survival.alive_count();
   body["deaths"] = status.survival.deaths;
-  body["zones"] = ZonesToJson(status.survival);
+  body["zones"] = ListToJson(status.survival.zones, WriteZone);
   body["upgrade"] =
       status.upgrade.pending.empty() ? "" : UpgradeInWords(status.upgrade);
-  body["members"] = ListToJson(view.members, MemberToJson);
-  body["locks"] = ListToJson(view.locks, LockToJson);
+  body["members"] = ListToJson(view.members, WriteMember);
+  body["locks"] = ListToJson(view.locks, WriteLock);
   body["more"] = view.has_more_locks;
-  body["events"] = ListToJson(view.events, EventToJson);
-  if (view.story.has_value()) body["story"] = StateToJson(key, *view.story);
+  body["events"] = ListToJson(view.events, WriteEvent);
+  if (view.story.has_value())
+    body["story"] = ObjectToJson(WriteState, key, *view.story);
   return body;
 }
 

@@ -10,6 +10,7 @@
 #include "io/local/protocol.h"
 #include "io/os/wait_deadline.h"
 #include "tools/base/output.h"
+#include "tools/json/json_writer.h"
 #include "tools/json/upgrade_text.h"
 
 namespace cachalot::tools {
@@ -114,7 +115,8 @@ ExitCode ManageUpgrade(const ClientOptions& options,
   const AgentStatus status = asked.reply->status.value_or(AgentStatus());
   if (arguments.what == "finalize")
     return FinalizeUpgrade(options, status, arguments.yes);
-  if (options.json) return Finish(WriteJson(UpgradeToJson(status.upgrade)));
+  if (options.json)
+    return Finish(WriteJson(ObjectToJson(WriteUpgrade, status.upgrade)));
   return Finish(WriteOutput(
       absl::StrCat("releases  ", ReleasesInWords(status.upgrade),
                    "\nupgrade   ", UpgradeInWords(status.upgrade), "\n")));

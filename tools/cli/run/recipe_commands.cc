@@ -12,6 +12,7 @@
 #include "tools/cli/client/command_session.h"
 #include "tools/cli/commands/inspect_commands.h"
 #include "tools/cli/run/job_process.h"
+#include "tools/json/json_writer.h"
 #include "tools/json/lock_json.h"
 
 namespace cachalot::tools {
@@ -31,7 +32,7 @@ absl::Status PrintLeader(const ClientOptions& options,
   const bool is_led = !leader.token.IsNone();
   if (options.json) {
     Json body = {{"has_leader", is_led}};
-    if (is_led) AddToken(body, leader.token);
+    if (is_led) body.update(ObjectToJson(AddToken, leader.token));
     AddText(body, "leader", leader.label);
     AddText(body, "value", leader.value);
     return WriteJson(body);

@@ -1,0 +1,48 @@
+#ifndef TESTS_TOOLS_HTTP_FORMER_STREAM_CODEC_H_
+#define TESTS_TOOLS_HTTP_FORMER_STREAM_CODEC_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/strings/string_view.h"
+#include "io/local/client_codec.h"
+#include "tests/tools/http/former/json_body.h"
+#include "tests/tools/http/former/replies.h"
+
+namespace cachalot::tools::former {
+
+inline constexpr char kStreamPath[] = "/v1/stream";
+inline constexpr char kStreamProtocol[] = "cachalot-json";
+inline constexpr size_t kStreamLineBytesMax = size_t{256} << 10;
+
+// A connection after its upgrade at kStreamPath (openapi.yaml): each line is
+// one request or one response, and any number of requests may be open.
+class StreamCodec {
+ public:
+  // Both add to `step`. REQUIRES: no earlier step has closed the connection.
+  void Receive(absl::string_view bytes, ClientCodec::Step& step);
+  void Reply(const LocalReply& reply, ClientCodec::Step& step);
+
+ private:
+  struct OpenRequest {
+    uint64_t id = 0;  // the client's
+    RequestSummary summary;
+  };
+
+  void TakeLine(absl::string_view line, ClientCodec::Step& step);
+  std::variant<LocalRequest, HttpResponse> ToWithdrawal(const Json& body) const;
+
+  std::string line_;          // so far
+  bool is_skipping_ = false;  // the rest of a line that was refused
+  uint64_t last_id_ = 0;
+  absl::flat_hash_map<uint64_t, OpenRequest> open_;  // by LocalRequest::id
+  absl::flat_hash_map<uint64_t, uint64_t>
+      watches_;  // those ids, by the client's
+};
+
+}  // namespace cachalot::tools::former
+
+#endif  // TESTS_TOOLS_HTTP_FORMER_STREAM_CODEC_H_

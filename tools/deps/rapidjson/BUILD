@@ -1,0 +1,5 @@
+# Headers of rapidjson-dev.
+cc_library(
+    name = "rapidjson",
+    visibility = ["//visibility:public"],
+)
