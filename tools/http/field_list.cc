@@ -26,15 +26,6 @@ char* FieldList::Keep(absl::string_view text) {
   return bytes_.data();
 }
 
-void FieldList::Add(Field::Type type, absl::string_view name,
-                    absl::string_view text) {
-  if (!open_.empty()) ++fields_[open_.back()].size;
-  for (const size_t container : open_) ++fields_[container].descendants;
-  if (type == Field::Type::kArray || type == Field::Type::kObject)
-    open_.push_back(fields_.size());
-  fields_.push_back({type, name, text});
-}
-
 void FieldList::SetString(absl::string_view name, absl::string_view text) {
   if (const Field* const field = root().Find(name)) {
     CHECK(field->descendants == 0);

@@ -60,7 +60,13 @@ class FieldList {
 
   // Adds a value to the innermost open container. An object or an array stays
   // open until Close(). Both texts must last as long as this list is used.
-  void Add(Field::Type type, absl::string_view name, absl::string_view text);
+  void Add(Field::Type type, absl::string_view name, absl::string_view text) {
+    if (!open_.empty()) ++fields_[open_.back()].size;
+    for (const size_t container : open_) ++fields_[container].descendants;
+    if (type == Field::Type::kArray || type == Field::Type::kObject)
+      open_.push_back(fields_.size());
+    fields_.push_back({type, name, text});
+  }
   void Close() { open_.pop_back(); }
   // Adds a string to the root, or replaces its null or string of that name.
   void SetString(absl::string_view name, absl::string_view text);

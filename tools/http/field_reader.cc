@@ -182,6 +182,7 @@ absl::Status FieldReader::Finish() const {
 
 const Field* FieldReader::Find(absl::string_view name) {
   asked_.push_back({name});
+  if (found_ == object_.size) return nullptr;
   const Field* const field = object_.Find(name);
   if (field == nullptr) return nullptr;
   ++found_;

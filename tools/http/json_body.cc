@@ -1,6 +1,8 @@
 #include "tools/http/json_body.h"
 
 #include <cmath>
+#include <cstdint>
+#include <cstring>
 #include <string>
 #include <utility>
 
@@ -16,6 +18,19 @@
 namespace cachalot::tools {
 namespace {
 
+// Whether no string of `body` can decode to anything but ASCII.
+bool HasOnlyAsciiStrings(absl::string_view body) {
+  if (absl::StrContains(body, '\\')) return false;
+  uint64_t bits = 0;
+  for (; body.size() >= sizeof bits; body.remove_prefix(sizeof bits)) {
+    uint64_t word = 0;
+    std::memcpy(&word, body.data(), sizeof word);
+    bits |= word;
+  }
+  for (const char byte : body) bits |= static_cast<unsigned char>(byte);
+  return (bits & 0x8080808080808080) == 0;
+}
+
 // Passes the events of RapidJSON to a FieldList, and stops at the limits, which
 // also bounds the parser's recursion.
 //
@@ -27,7 +42,8 @@ class FieldCollector
   static constexpr unsigned kFlags =
       rapidjson::kParseInsituFlag | rapidjson::kParseNumbersAsStringsFlag;
 
-  explicit FieldCollector(FieldList* fields) : fields_(*fields) {}
+  FieldCollector(FieldList* fields, bool is_ascii)
+      : fields_(*fields), is_ascii_(is_ascii) {}
 
   // Empty if the parser has stopped at invalid JSON.
   const std::string& error() const { return error_; }
@@ -42,7 +58,7 @@ class FieldCollector
            Add(Field::Type::kNumber, {data, size});
   }
   bool String(const char* data, size_t size, bool /*copy*/) {
-    return IsUtf8({data, size}) && Add(Field::Type::kString, {data, size});
+    return IsValid({data, size}) && Add(Field::Type::kString, {data, size});
   }
   bool StartObject() { return Open(Field::Type::kObject); }
   bool StartArray() { return Open(Field::Type::kArray); }
@@ -51,7 +67,7 @@ class FieldCollector
 
   bool Key(const char* data, size_t size, bool /*copy*/) {
     name_ = {data, size};
-    if (!IsUtf8(name_)) return false;
+    if (!IsValid(name_)) return false;
     if (fields_.innermost().size == kJsonFieldsMax) {
       return Fail(absl::StrCat("an object has more than ", kJsonFieldsMax,
                                " fields; send only the documented fields"));
@@ -64,6 +80,10 @@ class FieldCollector
   }
 
  private:
+  bool IsValid(absl::string_view text) const {
+    return is_ascii_ || IsUtf8(text);
+  }
+
   bool Add(Field::Type type, absl::string_view text = {}) {
     if (fields_.size() == kJsonValuesMax) {
       return Fail(
@@ -91,6 +111,7 @@ class FieldCollector
   }
 
   FieldList& fields_;
+  const bool is_ascii_;
   absl::string_view name_;  // of the next value
   std::string error_;
 };
@@ -137,7 +158,7 @@ absl::Status ParseJsonBody(absl::string_view body, FieldList& fields) {
     return RefuseBody("has zero bytes, as UTF-16 does");
   rapidjson::InsituStringStream text(
       fields.Keep(absl::StripPrefix(body, "\xef\xbb\xbf")));
-  FieldCollector collector(&fields);
+  FieldCollector collector(&fields, HasOnlyAsciiStrings(body));
   const rapidjson::ParseResult result =
       rapidjson::Reader().Parse<FieldCollector::kFlags>(text, collector);
   if (!collector.error().empty())
