@@ -208,9 +208,11 @@ void AddProtocolFlags(CLI::App& command, AgentOptions& options) {
   AddDuration(command, "--birth-delay", options.birth_delay,
               "how long a founder looks for an existing cluster before it "
               "bootstraps one");
-  command.add_flag(
-      "--no-busy-poll", options.no_busy_poll,
-      "sleep between requests also under load: slower, but saves CPU time");
+  command.add_flag("--busy-poll", options.busy_poll,
+                   "under load, poll for the next request instead of sleeping: "
+                   "faster with few clients, but uses most of a core");
+  command.add_flag("--no-busy-poll", options.no_busy_poll,
+                   "do not poll, which is the default; overrides --busy-poll");
 
   command.option_defaults()->group("Failure detection");
   AddDuration(command, "--probe-interval", membership.probe_interval,

@@ -176,7 +176,7 @@ CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options) {
   result.record_dir = options.record;
   result.record_bytes = options.record_bytes;
   result.fsync = options.fsync;
-  result.busy_poll = !options.no_busy_poll;
+  result.busy_poll = options.busy_poll && !options.no_busy_poll;
   result.force_bootstrap = options.force_bootstrap;
   result.bootstrap_expect = options.bootstrap_expect;
   result.is_agent = true;

@@ -42,7 +42,8 @@ struct AgentOptions {
   MonitorArguments monitor;  // without `http`: none
   bool insecure = false;
   bool fsync = true;
-  bool no_busy_poll = false;
+  bool busy_poll = false;
+  bool no_busy_poll = false;  // overrides `busy_poll`
   bool force_bootstrap = false;
   std::string zone;
   std::string leader_zone;
