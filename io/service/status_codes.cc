@@ -55,7 +55,8 @@ absl::Status ToStatus(const Answer& answer) {
           answer.text.empty() ? "no leader was reached in time" : answer.text);
     case Outcome::kLeaving:
       return absl::FailedPreconditionError(
-          Explain(answer, "this node has left, or is leaving"));
+          answer.text.empty() ? "this node has left, or is leaving"
+                              : answer.text);
     case Outcome::kUnknown:
       return absl::UnknownError(Explain(
           answer, "no answer in time: the request may have taken effect"));
