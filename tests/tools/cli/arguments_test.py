@@ -268,5 +268,15 @@ class AgentTest(CommandLineTest):
         self.assertEqual(top.wait(PATIENCE_S), 0)
 
 
+class DenialTest(CommandLineTest):
+    def test_a_suggested_rule_can_be_copied(self):
+        rules = self.folder / self.write("access", "user:* acquire probe\nuser:* administer *\n")
+        flags = ["--state-dir", self.folder / "state", "--access-file", rules]
+        self.enterContext(Agent(PROGRAM, self.folder, "a", *flags)).await_grants()
+        for words in [["try", "a b"], ["run", "a b", "--", "true"], ["value", "a b"]]:
+            with self.subTest(words=words):
+                self.assertIn(r' a\x20b"', self.cachalot(*words).stderr)
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "io/os/escape.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
@@ -33,6 +34,14 @@ std::string HolderInWords(const LockInfo& holder) {
   return words;
 }
 
+// A denial suggests an access rule, which is escaped already and must be copied
+// as it is. So the text of an invalid request keeps its backslashes.
+std::string EscapeAnswerText(const Answer& answer) {
+  if (answer.outcome != Outcome::kInvalid) return Escape(answer.text);
+  return absl::StrReplaceAll(EscapeUnprintable(answer.text),
+                             {{"\n", Escape("\n")}});
+}
+
 // Why nothing was done, or what is not known; for stderr.
 std::string RefusalInWords(absl::string_view doing, const Answer& answer) {
   std::string words = absl::StrCat(doing, ": ");
@@ -46,7 +55,8 @@ std::string RefusalInWords(absl::string_view doing, const Answer& answer) {
     return absl::StrCat(words, "still held by ", HolderInWords(*answer.holder));
   }
   absl::StrAppend(&words, OutcomeName(answer.outcome));
-  if (!answer.text.empty()) absl::StrAppend(&words, ": ", Escape(answer.text));
+  if (!answer.text.empty())
+    absl::StrAppend(&words, ": ", EscapeAnswerText(answer));
   if (answer.holder.has_value()) {
     absl::StrAppend(&words, ": held by ", HolderInWords(*answer.holder));
   }
