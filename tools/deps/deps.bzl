@@ -101,6 +101,7 @@ def cachalot_deps():
 def cachalot_development_deps():
     """What Cachalot's own programs and tests need besides."""
     _define([
+        "boost",
         "cli11",
         "com_google_benchmark",
         "com_google_googletest",

@@ -4,7 +4,12 @@ exports_files(["openapi.yaml"])
 
 room(
     name = "http",
+    exclude = [
+        "http_message.h",
+        "request_parser.*",
+    ],
     deps = [
+        ":request_parser",
         "//engine/base",
         "//engine/agent",
         "//engine/types",
@@ -13,8 +18,18 @@ room(
         "//io/os",
         "//tools/base",
         "//tools/json",
-        "@http_parser",
         "@nlohmann_json//:json",
         "@rapidjson",
     ],
+)
+
+# Separate, because Boost takes long to compile.
+room(
+    name = "request_parser",
+    srcs = ["request_parser.cc"],
+    hdrs = [
+        "http_message.h",
+        "request_parser.h",
+    ],
+    deps = ["@boost//:beast"],
 )

@@ -1,7 +1,5 @@
 #include "tools/http/http_codec.h"
 
-#include <http_parser.h>
-
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -32,11 +30,42 @@ struct Framing {
   bool has_body = true;
 };
 
+const char* ReasonPhrase(HttpStatus status) {
+  switch (status) {
+    case HttpStatus::kOk:
+      return "OK";
+    case HttpStatus::kAccepted:
+      return "Accepted";
+    case HttpStatus::kBadRequest:
+      return "Bad Request";
+    case HttpStatus::kForbidden:
+      return "Forbidden";
+    case HttpStatus::kNotFound:
+      return "Not Found";
+    case HttpStatus::kMethodNotAllowed:
+      return "Method Not Allowed";
+    case HttpStatus::kRequestTimeout:
+      return "Request Timeout";
+    case HttpStatus::kConflict:
+      return "Conflict";
+    case HttpStatus::kContentTooLarge:
+      return "Payload Too Large";
+    case HttpStatus::kTooManyRequests:
+      return "Too Many Requests";
+    case HttpStatus::kHeadersTooLarge:
+      return "Request Header Fields Too Large";
+    case HttpStatus::kUnavailable:
+      return "Service Unavailable";
+    case HttpStatus::kGatewayTimeout:
+      return "Gateway Timeout";
+  }
+  return "";
+}
+
 void AppendResponse(std::string& bytes, const HttpResponse& response,
                     const Framing& framing, absl::Time now) {
   const int code = static_cast<int>(response.status);
-  absl::StrAppend(&bytes, "HTTP/1.1 ", code, " ",
-                  http_status_str(static_cast<http_status>(code)),
+  absl::StrAppend(&bytes, "HTTP/1.1 ", code, " ", ReasonPhrase(response.status),
                   absl::FormatTime("\r\nDate: %a, %d %b %Y %H:%M:%S GMT", now,
                                    absl::UTCTimeZone()),
                   "\r\nContent-Type: application/json"

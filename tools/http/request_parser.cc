@@ -1,200 +1,245 @@
 #include "tools/http/request_parser.h"
 
-#include <utility>
+// Boost 1.74 asserts wrongly when an empty chunked body arrives in pieces.
+#define BOOST_DISABLE_ASSERTS
 
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "boost/beast/http/parser.hpp"
+#include "boost/beast/http/string_body.hpp"
 
 namespace cachalot::tools {
 namespace {
 
-RequestParser& OwnerOf(http_parser* parser) {
-  return *static_cast<RequestParser*>(parser->data);
+namespace http = boost::beast::http;
+
+constexpr char kEncodeUrl[] =
+    ", and percent-encode spaces and special characters in the URL";
+
+absl::string_view FromBeast(boost::beast::string_view text) {
+  return {text.data(), text.size()};
 }
 
-// Callbacks of http_parser, which stops if they do not return zero.
-template <void (RequestParser::*kHandle)()>
-int OnEvent(http_parser* parser) {
-  (OwnerOf(parser).*kHandle)();
-  return OwnerOf(parser).failure().has_value() ? -1 : 0;
-}
-
-template <void (RequestParser::*kHandle)(absl::string_view)>
-int OnPiece(http_parser* parser, const char* data, size_t size) {
-  (OwnerOf(parser).*kHandle)({data, size});
-  return OwnerOf(parser).failure().has_value() ? -1 : 0;
-}
-
-std::string DescribeMalformed(http_errno error) {
-  const bool is_in_url =
-      error == HPE_INVALID_URL || error == HPE_INVALID_CONSTANT;
-  return absl::StrCat(
-      "malformed HTTP request (", http_errno_description(error),
-      "); send HTTP/1.1",
-      is_in_url
-          ? ", and percent-encode spaces and special characters in the URL"
-          : "");
+// Removes "http://host" from a target in absolute form (RFC 9112, 3.2.2).
+bool ConsumeOrigin(absl::string_view& target) {
+  const absl::string_view scheme = target.substr(0, target.find(':'));
+  target.remove_prefix(scheme.size());
+  if (scheme.empty() || !absl::c_all_of(scheme, absl::ascii_isalpha) ||
+      !absl::ConsumePrefix(&target, "://")) {
+    return false;
+  }
+  const absl::string_view host = target.substr(0, target.find_first_of("/?"));
+  target.remove_prefix(host.size());
+  return !host.empty();
 }
 
 }  // namespace
 
-RequestParser::RequestParser() {
-  http_parser_init(&parser_, HTTP_REQUEST);
-  parser_.data = this;
+struct RequestParser::Beast : http::request_parser<http::string_body> {};
+
+RequestParser::RequestParser() : beast_(std::make_unique<Beast>()) {
+  // This class applies the limits, because Beast's versions count differently.
+  beast_->header_limit(2 * kHttpRequestBytesMax);
+  beast_->body_limit(std::numeric_limits<uint64_t>::max());
 }
 
-const http_parser_settings& RequestParser::Settings() {
-  static constexpr http_parser_settings kSettings = {
-      .on_message_begin =
-          [](http_parser* parser) {
-            OwnerOf(parser).has_begun_ = true;
-            return 0;
-          },
-      .on_url = OnPiece<&RequestParser::OnTarget>,
-      .on_header_field = OnPiece<&RequestParser::OnHeaderName>,
-      .on_header_value = OnPiece<&RequestParser::OnHeaderValue>,
-      .on_headers_complete = OnEvent<&RequestParser::OnHeadComplete>,
-      .on_body = OnPiece<&RequestParser::OnBody>,
-      .on_message_complete = OnEvent<&RequestParser::OnComplete>};
-  return kSettings;
-}
+RequestParser::~RequestParser() = default;
 
 void RequestParser::Read(absl::string_view& bytes) {
-  while (!is_complete_ && !failure_.has_value()) {
-    const size_t limit = has_head_ ? kHttpRequestBytesMax : kHttpHeadBytesMax;
-    if (bytes_read_ == limit && has_head_) return FailAsTooLarge();
+  while (!is_complete() && !failure_.has_value()) {
+    const bool has_head = part_ == Part::kBody;
+    const size_t limit = has_head ? kHttpRequestBytesMax : kHttpHeadBytesMax;
+    if (bytes_read_ == limit && has_head) return FailAsTooLarge();
     if (bytes_read_ == limit) {
       return Fail(HttpStatus::kHeadersTooLarge,
                   absl::StrCat("the request line and headers exceed ", limit,
                                " bytes; send fewer or shorter headers"));
     }
-    // http_parser takes no bytes for the end of the stream.
     if (bytes.empty()) return;
     const absl::string_view piece = bytes.substr(0, limit - bytes_read_);
-    const size_t count =
-        http_parser_execute(&parser_, &Settings(), piece.data(), piece.size());
+    const size_t count = has_head ? ReadBody(piece) : ReadHead(piece);
     bytes.remove_prefix(count);
     bytes_read_ += count;
-    const auto error = static_cast<http_errno>(parser_.http_errno);
-    if (error != HPE_OK && error != HPE_PAUSED) {
-      Fail(HttpStatus::kBadRequest, DescribeMalformed(error));
+    if (beast_->is_done() && !failure_.has_value()) {
+      request_.body = std::move(beast_->get().body());
+      part_ = Part::kNone;
     }
   }
 }
 
 bool RequestParser::TakeContinue() {
   // RFC 9110, 10.1.1: not for HTTP/1.0.
-  return has_head_ && !request_.is_http_1_0 &&
-         std::exchange(expects_continue_, false);
+  return !request_.is_http_1_0 && std::exchange(expects_continue_, false);
 }
 
-void RequestParser::OnTarget(absl::string_view piece) {
-  absl::StrAppend(&target_, piece);
+// Beast takes only the strict form of a head. People who type a request also
+// send empty lines before it, bare line feeds and further spaces (RFC 9112, 2.2
+// and 3), so each line is rewritten.
+size_t RequestParser::ReadHead(absl::string_view bytes) {
+  if (!has_begun_ && (bytes[0] == '\r' || bytes[0] == '\n')) return 1;
+  has_begun_ = true;
+  const absl::string_view piece = bytes.substr(0, bytes.find('\n'));
+  absl::StrAppend(&line_, piece);
+  if (piece.size() == bytes.size()) return piece.size();
+  const absl::string_view line = absl::StripSuffix(line_, "\r");
+  if (part_ == Part::kRequestLine) {
+    TakeRequestLine(line);
+  } else {
+    TakeHeaderLine(line);
+  }
+  line_.clear();
+  return piece.size() + 1;
 }
 
-void RequestParser::OnHeaderName(absl::string_view piece) {
-  if (has_head_) return;  // a trailer
-  if (is_in_value_) EndHeader();
-  absl::StrAppend(&name_, piece);
+size_t RequestParser::ReadBody(absl::string_view bytes) {
+  bytes = bytes.substr(0, kHttpHeadBytesMax - unparsed_.size());
+  absl::StrAppend(&unparsed_, bytes);
+  absl::string_view rest = unparsed_;
+  while (!rest.empty() && !failure_.has_value()) {
+    const size_t count = Parse(rest);
+    if (count == 0) break;
+    rest.remove_prefix(count);
+    if (beast_->get().body().size() > kHttpBodyBytesMax) FailAsTooLarge();
+    // The rest belongs to the next request.
+    if (beast_->is_done())
+      return bytes.size() - std::min(rest.size(), bytes.size());
+  }
+  unparsed_.erase(0, unparsed_.size() - rest.size());
+  if (unparsed_.size() == kHttpHeadBytesMax) FailAsTooLarge();
+  return bytes.size();
 }
 
-void RequestParser::OnHeaderValue(absl::string_view piece) {
-  if (has_head_) return;
-  is_in_value_ = true;
-  absl::StrAppend(&value_, piece);
+void RequestParser::TakeRequestLine(absl::string_view line) {
+  part_ = Part::kHeaders;
+  std::vector<absl::string_view> words =
+      absl::StrSplit(line, ' ', absl::SkipEmpty());
+  if (words.size() > 3) return FailAsMalformed("invalid URL", kEncodeUrl);
+  words.resize(3);
+  absl::string_view minor = words[2];
+  if (!absl::ConsumePrefix(&minor, "HTTP/1.") || minor.size() != 1 ||
+      minor < "0" || minor > "9") {
+    return Fail(HttpStatus::kBadRequest,
+                "this version of HTTP is not supported; send HTTP/1.1");
+  }
+  // A later minor version counts as 1.1 (RFC 9110, 2.5).
+  request_.is_http_1_0 = minor == "0";
+  Parse(absl::StrCat(words[0], " ", words[1],
+                     request_.is_http_1_0 ? " HTTP/1.0\r\n" : " HTTP/1.1\r\n"));
+  // Some versions of Beast ignore the case of a method.
+  const http::verb method = beast_->get().method();
+  if (method == http::verb::unknown ||
+      FromBeast(http::to_string(method)) != words[0])
+    FailAsMalformed("invalid HTTP method");
 }
 
-void RequestParser::EndHeader() {
-  absl::string_view value = absl::StripAsciiWhitespace(value_);
-  // A proxy could frame these two otherwise (RFC 9112, 5.1 and 6.1).
-  if (absl::StrContains(name_, ' ')) {
-    bad_header_ = "a header's name contains a space; remove it";
-  } else if (absl::EqualsIgnoreCase(name_, "Transfer-Encoding")) {
+void RequestParser::TakeHeaderLine(absl::string_view line) {
+  absl::StrAppend(&unparsed_, line, "\r\n");
+  if (line.empty()) return EndHead();
+  // A proxy could frame such a request otherwise (RFC 9112, 5.1).
+  const bool is_continuation = line[0] == ' ' || line[0] == '\t';
+  if (!is_continuation && line.find(' ') < line.find(':')) {
+    Fail(HttpStatus::kBadRequest,
+         "a header's name contains a space; remove it");
+  }
+}
+
+void RequestParser::EndHead() {
+  part_ = Part::kBody;
+  Parse(unparsed_);
+  unparsed_.clear();
+  if (!beast_->is_header_done()) return FailAsMalformed("invalid header");
+  // All is read here, because trailers must not change it.
+  const auto& head = beast_->get();
+  request_.method = std::string(FromBeast(head.method_string()));
+  request_.keeps_alive = beast_->keep_alive();
+  // Beast accepts a length that is repeated with the same value.
+  if (head.count(http::field::content_length) > 1 ||
+      absl::StrContains(FromBeast(head[http::field::content_length]), ',')) {
+    FailAsMalformed("bad Content-Length");
+  }
+  for (const auto& header : head)
+    TakeHeader(FromBeast(header.name_string()), FromBeast(header.value()));
+  SplitTarget(FromBeast(head.target()));
+  const size_t hosts = head.count(http::field::host);
+  if (hosts > 1 || (hosts == 0 && !request_.is_http_1_0)) {
+    Fail(HttpStatus::kBadRequest,
+         "the header Host is missing or repeated; send it once, with any name");
+  }
+  if (beast_->content_length().value_or(0) > kHttpBodyBytesMax)
+    FailAsTooLarge();
+}
+
+void RequestParser::TakeHeader(absl::string_view name,
+                               absl::string_view value) {
+  if (absl::EqualsIgnoreCase(name, "Transfer-Encoding")) {
+    // A proxy could frame such a request otherwise (RFC 9112, 6.1).
     if (!absl::EqualsIgnoreCase(value, "chunked")) {
-      bad_header_ =
-          "the Transfer-Encoding is not supported; send chunked, or none";
+      Fail(HttpStatus::kBadRequest,
+           "the Transfer-Encoding is not supported; send chunked, or none");
     }
-  } else if (absl::EqualsIgnoreCase(name_, "Host")) {
-    ++hosts_;
-  } else if (absl::EqualsIgnoreCase(name_, "Upgrade")) {
+  } else if (absl::EqualsIgnoreCase(name, "Upgrade")) {
     request_.upgrade = absl::AsciiStrToLower(value);
-  } else if (absl::EqualsIgnoreCase(name_, "Expect")) {
+  } else if (absl::EqualsIgnoreCase(name, "Expect")) {
     expects_continue_ = absl::EqualsIgnoreCase(value, "100-continue");
-  } else if (absl::EqualsIgnoreCase(name_, "Idempotency-Key")) {
-    repeats_idempotency_key_ = request_.idempotency_key.has_value();
+  } else if (absl::EqualsIgnoreCase(name, "Idempotency-Key")) {
+    if (request_.idempotency_key.has_value()) {
+      Fail(HttpStatus::kBadRequest,
+           "the header Idempotency-Key is repeated; send it once");
+    }
     // The IETF's draft has it in quotes.
     if (value.size() > 2 && value.front() == '"' && value.back() == '"') {
       value = value.substr(1, value.size() - 2);
     }
     request_.idempotency_key.emplace(value);
   }
-  name_.clear();
-  value_.clear();
-  is_in_value_ = false;
 }
 
-void RequestParser::OnHeadComplete() {
-  EndHeader();
-  has_head_ = true;
-  request_.method = http_method_str(static_cast<http_method>(parser_.method));
-  request_.is_http_1_0 = parser_.http_minor == 0;
-  // Asked here, because trailers must not change it.
-  request_.keeps_alive = http_should_keep_alive(&parser_) != 0;
-  if (parser_.http_major != 1) {
-    Fail(HttpStatus::kBadRequest,
-         "this version of HTTP is not supported; send HTTP/1.1");
-  }
-  if (repeats_idempotency_key_) {
-    Fail(HttpStatus::kBadRequest,
-         "the header Idempotency-Key is repeated; send it once");
-  }
-  if (bad_header_ != nullptr) Fail(HttpStatus::kBadRequest, bad_header_);
-  SplitTarget();
-  if (hosts_ > 1 || (hosts_ == 0 && !request_.is_http_1_0)) {
-    Fail(HttpStatus::kBadRequest,
-         "the header Host is missing or repeated; send it once, with any name");
-  }
-  if ((parser_.flags & F_CONTENTLENGTH) != 0 &&
-      parser_.content_length > kHttpBodyBytesMax) {
-    FailAsTooLarge();
-  }
-}
-
-void RequestParser::OnBody(absl::string_view piece) {
-  if (request_.body.size() + piece.size() > kHttpBodyBytesMax) {
-    return FailAsTooLarge();
-  }
-  absl::StrAppend(&request_.body, piece);
-}
-
-void RequestParser::OnComplete() {
-  is_complete_ = true;
-  http_parser_pause(&parser_, 1);
-}
-
-void RequestParser::SplitTarget() {
-  http_parser_url url;
-  http_parser_url_init(&url);
-  if (http_parser_parse_url(target_.data(), target_.size(), /*is_connect=*/0,
-                            &url) != 0) {
-    return Fail(HttpStatus::kBadRequest, DescribeMalformed(HPE_INVALID_URL));
-  }
-  const auto part = [&](http_parser_url_fields field) {
-    return target_.substr(url.field_data[field].off, url.field_data[field].len);
-  };
-  request_.path = part(UF_PATH);
-  request_.query = part(UF_QUERY);
+void RequestParser::SplitTarget(absl::string_view target) {
   // To drop a fragment would cut a key short.
-  if (absl::StrContains(target_, '#')) {
-    Fail(HttpStatus::kBadRequest, "the URL contains #; write it as %23");
+  if (absl::StrContains(target, '#')) {
+    return Fail(HttpStatus::kBadRequest, "the URL contains #; write it as %23");
   }
+  if (target.find_first_of("/*") != 0 && !ConsumeOrigin(target))
+    return FailAsMalformed("invalid URL", kEncodeUrl);
+  const std::pair<absl::string_view, absl::string_view> parts =
+      absl::StrSplit(target, absl::MaxSplits('?', 1));
+  request_.path = std::string(parts.first);
+  request_.query = std::string(parts.second);
+}
+
+size_t RequestParser::Parse(absl::string_view bytes) {
+  boost::beast::error_code error;
+  const size_t count =
+      beast_->put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);
+  if (error == http::error::bad_target) {
+    FailAsMalformed("invalid URL", kEncodeUrl);
+  } else if (error && error != http::error::need_more) {
+    FailAsMalformed(error.message());
+  }
+  return count;
 }
 
 void RequestParser::FailAsTooLarge() {
   Fail(HttpStatus::kContentTooLarge,
        absl::StrCat("the body is too large; send at most ", kHttpBodyBytesMax,
                     " bytes, in few chunks"));
+}
+
+void RequestParser::FailAsMalformed(absl::string_view problem,
+                                    absl::string_view advice) {
+  Fail(HttpStatus::kBadRequest,
+       absl::StrCat("malformed HTTP request (", problem, "); send HTTP/1.1",
+                    advice));
 }
 
 void RequestParser::Fail(HttpStatus status, std::string text) {

@@ -1,9 +1,8 @@
 #ifndef TOOLS_HTTP_REQUEST_PARSER_H_
 #define TOOLS_HTTP_REQUEST_PARSER_H_
 
-#include <http_parser.h>
-
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -12,14 +11,16 @@
 
 namespace cachalot::tools {
 
-// The request line and the headers together.
+// The request line and the headers together. It also bounds the header of a
+// chunk, and a trailer.
 inline constexpr size_t kHttpHeadBytesMax = size_t{16} << 10;
 // Enough for the most keys of one request, with every byte escaped.
 inline constexpr size_t kHttpBodyBytesMax = size_t{128} << 10;
 // A whole request, including chunk headers and trailers.
 inline constexpr size_t kHttpRequestBytesMax = 2 * kHttpBodyBytesMax;
 
-// Reads one HTTP/1.x request from bytes that arrive in any pieces.
+// Reads one HTTP/1.x request from bytes that arrive in any pieces. The result
+// does not depend on where they were split.
 class RequestParser {
  public:
   struct Failure {
@@ -28,6 +29,7 @@ class RequestParser {
   };
 
   RequestParser();
+  ~RequestParser();
   RequestParser(const RequestParser&) = delete;
   RequestParser& operator=(const RequestParser&) = delete;
 
@@ -36,7 +38,7 @@ class RequestParser {
 
   // Empty lines before a request do not count.
   bool has_begun() const { return has_begun_; }
-  bool is_complete() const { return is_complete_; }
+  bool is_complete() const { return part_ == Part::kNone; }
   const std::optional<Failure>& failure() const { return failure_; }
   // Incomplete until is_complete().
   const HttpRequest& request() const { return request_; }
@@ -45,37 +47,36 @@ class RequestParser {
   bool TakeContinue();
 
  private:
-  static const http_parser_settings& Settings();
+  enum class Part { kRequestLine, kHeaders, kBody, kNone };
+  // Boost.Beast's parser, which only the source file includes.
+  struct Beast;
 
-  void OnTarget(absl::string_view piece);
-  void OnHeaderName(absl::string_view piece);
-  void OnHeaderValue(absl::string_view piece);
-  void EndHeader();
-  void OnHeadComplete();
-  void OnBody(absl::string_view piece);
-  void OnComplete();
+  // Both return how many of `bytes` they have consumed.
+  size_t ReadHead(absl::string_view bytes);
+  size_t ReadBody(absl::string_view bytes);
 
-  void SplitTarget();
+  void TakeRequestLine(absl::string_view line);
+  void TakeHeaderLine(absl::string_view line);
+  void EndHead();
+  void TakeHeader(absl::string_view name, absl::string_view value);
+  void SplitTarget(absl::string_view target);
+  // Returns how many of `bytes` Beast has consumed.
+  size_t Parse(absl::string_view bytes);
+
   void FailAsTooLarge();
+  void FailAsMalformed(absl::string_view problem,
+                       absl::string_view advice = "");
   void Fail(HttpStatus status, std::string text);
 
-  http_parser parser_{};
+  const std::unique_ptr<Beast> beast_;
   HttpRequest request_;
   std::optional<Failure> failure_;
+  Part part_ = Part::kRequestLine;  // the one that is being read
   size_t bytes_read_ = 0;
-  std::string target_;
-  // The header that is being read.
-  std::string name_;
-  std::string value_;
-  bool is_in_value_ = false;
+  std::string line_;      // of the head, so far
+  std::string unparsed_;  // the header lines, or the start of a chunk's header
   bool has_begun_ = false;
-  bool has_head_ = false;
-  bool is_complete_ = false;
   bool expects_continue_ = false;
-  bool repeats_idempotency_key_ = false;
-  int hosts_ = 0;  // headers of that name
-  // Reported with the whole head, so that its pieces do not choose the error.
-  const char* bad_header_ = nullptr;
 };
 
 }  // namespace cachalot::tools

@@ -22,6 +22,7 @@ room_tests(
         "//io/local",
         "//tools/base",
         "//tools/http",
+        "//tools/http:request_parser",
     ],
 )
 

@@ -108,6 +108,29 @@ TEST_F(HttpCodecTest, ReadsChunksAndIgnoresTrailers) {
   EXPECT_FALSE(codec_->Reply(OkReply()).closes);
 }
 
+TEST_F(HttpCodecTest, ReadsAnEmptyChunkedBodyByteByByte) {
+  std::string sent;
+  for (const char byte : absl::StrCat(kChunkedHead, "0\r\n\r\n"))
+    sent += codec_->Receive({&byte, 1}).bytes;
+  EXPECT_THAT(OnlyResponse(sent).text(), HasSubstr("the body is empty"));
+}
+
+TEST_F(HttpCodecTest, AcceptsAHeadAsPeopleTypeIt) {
+  EXPECT_EQ(Accepted("\nGET  /v1/lock?key=a  HTTP/1.1\nHost: x\n\n").lock.key,
+            "a");
+}
+
+TEST_F(HttpCodecTest, RefusesALengthThatIsRepeatedWithTheSameValue) {
+  ExpectAbandoned(Post("/v1/check", "{}", "Content-Length: 2\r\n"), 400);
+  ExpectAbandoned(Get("/v1/status", "Content-Length: 0, 0\r\n"), 400);
+}
+
+TEST_F(HttpCodecTest, BoundsATrailer) {
+  ExpectAbandoned(absl::StrCat(kChunkedHead, "0\r\nX: ",
+                               std::string(kHttpBodyBytesMax, 'x'), "\r\n\r\n"),
+                  413);
+}
+
 TEST_F(HttpCodecTest, SaysContinueOnceAfterTheHeaders) {
   const std::string bytes =
       Post("/v1/check", kCheckBody, "Expect: 100-Continue\r\n");

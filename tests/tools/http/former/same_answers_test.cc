@@ -1,7 +1,6 @@
 // For random input, the codec makes the same requests and sends the same bytes
 // as the former one.
 
-#include <map>
 #include <string>
 #include <vector>
 
@@ -11,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "engine/base/random.h"
 #include "gtest/gtest.h"
 #include "io/local/protocol.h"
@@ -246,6 +246,81 @@ TEST(SameAnswersTest, ForAnyFieldsAndReplies) {
     accepted += absl::StrContains(before, "<request>");
   }
   EXPECT_GT(accepted, kSeeds / 4);
+}
+
+// A request in one of the forms that clients and people send, right or wrong.
+std::string AnyFraming(Generator& generator) {
+  const auto usually = [&](const char* usual, const char* others) {
+    return generator.OneIn(6) ? generator.Pick(others) : usual;
+  };
+  const std::string end = usually("\r\n", "\n");
+  const bool is_post = generator.OneIn(2);
+  std::string bytes = usually("", "\r\n|\n\n");
+  bytes += usually(is_post ? "POST " : "GET ",
+                   "GET  |HEAD |PUT |OPTIONS |FOO |get ");
+  bytes += usually("", "http://a|https://u@[::1]:80|http://|a");
+  bytes += usually(is_post ? "/v1/check" : "/v1/lock?key=a",
+                   "/|/v1/status?|/v1/lock??key=a?|/v1/lock?key=\xc3\xa4|/v1/"
+                   "lock?key={\"}|/a b|/a#b|/\x01|/v1/stream");
+  bytes +=
+      usually(
+          " HTTP/1.1",
+          " HTTP/1.0| HTTP/1.2|  HTTP/1.1| HTTP/2.0| http/1.1| HTTP/1.10|") +
+      end;
+  if (!generator.OneIn(12)) bytes += "Host: x" + end;
+  while (generator.OneIn(2)) {
+    bytes += generator.Pick(
+                 "host:|Connection: close|Connection: TE, "
+                 "Keep-Alive|Proxy-Connection: close|Connection:|Connection: "
+                 "Upgrade|Upgrade: h2c|Expect: 100-continue|Idempotency-Key: "
+                 "\"k\" |X:|X:\t\xff |X: a\r\n b|X : a|X|: a|X: "
+                 "a\x01|Content-Length: -1|Content-Length: 1, "
+                 "1|Content-Length: 999999|Transfer-Encoding: gzip") +
+             end;
+  }
+  if (!is_post) return bytes + end;
+  const std::string body = R"({"key":"a","token":"7"})";
+  if (generator.OneIn(2))
+    return bytes +
+           usually("Content-Length: 23",
+                   "content-length:023 |Content-Length: +23|Content-Length: "
+                   "23\r\nContent-Length: 23") +
+           end + end + body;
+  bytes += "Transfer-Encoding: Chunked" + end + end;
+  if (!generator.OneIn(8))
+    bytes += usually("17", "017|17;a|17;a=\"b\"|zz|fffffffffffffffff") +
+             "\r\n" + body + "\r\n";
+  return bytes + "0\r\n" + usually("", "X: y\r\n|Connection: close\r\n") +
+         "\r\n";
+}
+
+// Each parser has its own words for the refusal that ends a connection. Beast
+// refuses a chunk's size only at the end of its line, so "100 Continue" may
+// come first (seed 39146).
+std::string WithoutLastText(const std::string& log) {
+  const size_t at = log.rfind("HTTP/1.1 400 ");
+  const bool is_last = at != std::string::npos &&
+                       log.find("\r\nDate: ", at) == log.rfind("\r\nDate: ");
+  return is_last && absl::EndsWith(log, "<closed>")
+             ? absl::StrCat(absl::StripSuffix(log.substr(0, at),
+                                              "HTTP/1.1 100 Continue\r\n\r\n"),
+                            "<400 and closed>")
+             : log;
+}
+
+TEST(SameAnswersTest, ForAnyFraming) {
+  int failures = 0;
+  for (uint64_t seed = 1; seed <= 100'000 && failures < 12; ++seed) {
+    Generator generator(seed);
+    std::string input = AnyFraming(generator);
+    if (generator.OneIn(3)) input += AnyFraming(generator);
+    const std::string before = WithoutLastText(
+        Converse(*former::MakeHttpCodec(absl::UnixEpoch), input, ~seed));
+    const std::string after = WithoutLastText(
+        Converse(*MakeHttpCodec(absl::UnixEpoch), input, ~seed));
+    EXPECT_EQ(after, before) << "seed " << seed << ": " << absl::CEscape(input);
+    failures += after != before;
+  }
 }
 
 }  // namespace

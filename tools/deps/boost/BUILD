@@ -1,0 +1,5 @@
+# Headers of libboost-dev.
+cc_library(
+    name = "beast",
+    visibility = ["//visibility:public"],
+)
