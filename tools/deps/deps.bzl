@@ -105,7 +105,6 @@ def cachalot_development_deps():
         "cli11",
         "com_google_benchmark",
         "com_google_googletest",
-        "http_parser",
         "libevent",
         "nlohmann_json",
         "rapidcheck",
