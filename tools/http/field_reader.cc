@@ -70,7 +70,7 @@ std::optional<std::string> FieldReader::Text(absl::string_view name,
   if (encoded.has_value() &&
       !absl::Base64Unescape(source_ == Source::kQuery
                                 ? absl::StrReplaceAll(*encoded, {{" ", "+"}})
-                                : std::string(*encoded),
+                                : absl::StrCat(*encoded),
                             &text.emplace())) {
     Fail(companion->name, "must be in base64 (RFC 4648, section 4)");
     return std::nullopt;
@@ -174,7 +174,7 @@ absl::Status FieldReader::Finish() const {
   for (const Field& field : object_) {
     if (!absl::c_linear_search(known, field.name)) {
       return absl::InvalidArgumentError(
-          DescribeUnknown(std::string(field.name)));
+          DescribeUnknown(absl::StrCat(field.name)));
     }
   }
   return status_;

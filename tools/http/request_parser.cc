@@ -160,7 +160,7 @@ void RequestParser::EndHead() {
   if (!beast_->is_header_done()) return FailAsMalformed("invalid header");
   // All is read here, because trailers must not change it.
   const auto& head = beast_->get();
-  request_.method = std::string(FromBeast(head.method_string()));
+  request_.method = absl::StrCat(FromBeast(head.method_string()));
   request_.keeps_alive = beast_->keep_alive();
   // Beast accepts a length that is repeated with the same value.
   if (head.count(http::field::content_length) > 1 ||
@@ -213,8 +213,8 @@ void RequestParser::SplitTarget(absl::string_view target) {
     return FailAsMalformed("invalid URL", kEncodeUrl);
   const std::pair<absl::string_view, absl::string_view> parts =
       absl::StrSplit(target, absl::MaxSplits('?', 1));
-  request_.path = std::string(parts.first);
-  request_.query = std::string(parts.second);
+  request_.path = absl::StrCat(parts.first);
+  request_.query = absl::StrCat(parts.second);
 }
 
 size_t RequestParser::Parse(absl::string_view bytes) {

@@ -65,7 +65,7 @@ void ReadHolder(FieldReader& fields, LocalRequest& request) {
   request.is_portable = true;
   request.secret = ReadSecret(fields, "secret");
   request.first_caller =
-      std::string(fields.String("first_caller", kWordBytesMax).value_or(""));
+      absl::StrCat(fields.String("first_caller", kWordBytesMax).value_or(""));
   // Such a client passes a lifeline if it wants its death to count.
   request.has_lifeline = request.secret != 0;
 }
@@ -163,7 +163,7 @@ void ReadClaim(FieldReader& fields, LocalRequest& request) {
     fields.Fail("idempotency_key",
                 "is empty; send a random string, or omit it");
   }
-  request.idempotency_key = std::string(idempotency_key.value_or(""));
+  request.idempotency_key = absl::StrCat(idempotency_key.value_or(""));
 }
 
 void RequireIdempotencyKey(FieldReader& fields, const LocalRequest& request) {

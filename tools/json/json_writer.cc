@@ -25,7 +25,7 @@ bool NeedsNoEscape(absl::string_view text) {
 }  // namespace
 
 void JsonWriter::Value(absl::string_view text) {
-  if (!NeedsNoEscape(text)) return Verbatim(ToLine(std::string(text)));
+  if (!NeedsNoEscape(text)) return Verbatim(ToLine(absl::StrCat(text)));
   BeginValue();
   out_ += '"';
   out_.append(text.data(), text.size());
