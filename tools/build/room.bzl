@@ -50,7 +50,10 @@ _HOT = ["engine/" + name for name in ["base", "client", "consensus", "core", "lo
 _REQUEST_PATH = ["engine/" + name for name in ["agent", "client", "consensus", "core", "holder", "locks", "node", "requests", "wire"]] + [
     "io/" + name
     for name in ["driver", "local", "os", "service"]
-] + ["sim/" + name for name in ["checkers", "clients", "judge", "model", "world"]]
+] + ["sim/" + name for name in ["checkers", "clients", "judge", "model", "world"]] + [
+    "tools/http",
+    "tools/json",
+]
 _MORE_INLINING = [
     "--param=early-inlining-insns=30",
     "--param=inline-unit-growth=200",
