@@ -60,6 +60,7 @@ void Agent::TellEmbedder(const World& world) {
 }
 
 void Agent::Stepped(const World& world, const Actions& actions) {
+  if (embedder_.has_value()) embedder_->FollowClock(world);
   bool has_news = false;
   for (const Action& action : actions) {
     if (const auto* session = std::get_if<AnnounceSession>(&action)) {

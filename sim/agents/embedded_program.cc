@@ -63,10 +63,9 @@ void EmbeddedProgram::Acquire(const World& world) {
 
 void EmbeddedProgram::Use(const World& world, FencingToken token, Held& held) {
   if (held.reads_validity && !held.must_stop) {
-    const FastInstant end = std::min(held.lease_end, session_end_);
+    held.used_until = std::min(held.lease_end, session_end_);
     held.was_read = true;
-    held.belief.until = world.clock(host_).fast.When(end.nanoseconds());
-    judge_->NoteHolderBelief(world, host_, held.belief);
+    FollowClock(world);
   }
   held.has_progress |= !chance_.Happens(Rate::Percent(30));
   const std::string key = held.belief.keys[0].key;
@@ -80,9 +79,20 @@ void EmbeddedProgram::Use(const World& world, FencingToken token, Held& held) {
   }
 }
 
+void EmbeddedProgram::FollowClock(const World& world) {
+  for (auto& [token, held] : held_) {
+    if (!held.used_until.has_value()) continue;
+    const RealInstant until =
+        world.clock(host_).fast.When(held.used_until->nanoseconds());
+    if (std::exchange(held.belief.until, until) != until)
+      judge_->NoteHolderBelief(world, host_, held.belief);
+  }
+}
+
 void EmbeddedProgram::EndUse(const World& world, FencingToken token) {
   const auto found = held_.find(token);
   if (found == held_.end() || !found->second.was_read) return;
+  found->second.used_until.reset();
   HolderBelief& belief = found->second.belief;
   belief.until = std::min(belief.until, world.now());
   judge_->NoteHolderBelief(world, host_, belief);

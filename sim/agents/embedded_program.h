@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "engine/agent/custodian.h"
@@ -32,6 +33,9 @@ class EmbeddedProgram {
   void OnSession(const AnnounceSession& session) {
     session_end_ = session.belief_end;
   }
+  // Its validities are instants of the node's fast clock, as those of a
+  // HeldLock are. So a change of that clock moves their real ends, either way.
+  void FollowClock(const World& world);
   // The validity of this lock has ended by the node's own clock or knowledge.
   void EndUse(const World& world, FencingToken token);
   // It asks its member to shut down, which ends the locks that were not
@@ -46,6 +50,7 @@ class EmbeddedProgram {
   struct Held {
     HolderBelief belief;
     FastInstant lease_end;
+    std::optional<FastInstant> used_until;  // as last read, until its use ends
     bool reads_validity = false;
     bool was_read = false;
     bool has_progress = false;
