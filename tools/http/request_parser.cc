@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <limits>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "boost/beast/http/parser.hpp"
@@ -23,6 +25,7 @@ namespace {
 
 namespace http = boost::beast::http;
 
+constexpr char kConnectionHeader[] = "Connection:";
 constexpr char kEncodeUrl[] =
     ", and percent-encode spaces and special characters in the URL";
 
@@ -43,9 +46,47 @@ bool ConsumeOrigin(absl::string_view& target) {
   return !host.empty();
 }
 
+// Some programs pad the size of a chunk with spaces, which Beast refuses. This
+// turns those of the header at `at` into leading zeros.
+void PadChunkSize(std::string& bytes, size_t at) {
+  const size_t digits = bytes.find_first_not_of("\r\n", at);
+  const size_t spaces =
+      bytes.find_first_not_of("0123456789ABCDEFabcdef", digits);
+  const size_t end = bytes.find_first_not_of(' ', spaces);
+  if (end == std::string::npos || spaces == digits || bytes[end] != '\r')
+    return;
+  bytes.replace(
+      digits, end - digits,
+      std::string(end - spaces, '0') + bytes.substr(digits, spaces - digits));
+}
+
+// Beast refuses a Connection header unless all its options are tokens.
+std::string KeepKnownOptions(absl::string_view options) {
+  std::string line = kConnectionHeader;
+  for (absl::string_view option : absl::StrSplit(options, ',')) {
+    option = absl::StripAsciiWhitespace(option);
+    if (absl::EqualsIgnoreCase(option, "close") ||
+        absl::EqualsIgnoreCase(option, "keep-alive"))
+      absl::StrAppend(&line, option, ",");
+  }
+  return line;
+}
+
 }  // namespace
 
-struct RequestParser::Beast : http::request_parser<http::string_body> {};
+struct RequestParser::Beast : http::request_parser<http::string_body> {
+  Beast() { on_chunk_header(*this); }
+
+  void operator()(uint64_t chunk_size, boost::beast::string_view /*extensions*/,
+                  boost::beast::error_code& /*error*/) {
+    chunk_end = get().body().size() + chunk_size;
+  }
+  bool awaits_chunk() const {
+    return chunked() && get().body().size() == chunk_end;
+  }
+
+  uint64_t chunk_end = 0;
+};
 
 RequestParser::RequestParser() : beast_(std::make_unique<Beast>()) {
   // This class applies the limits, because Beast's versions count differently.
@@ -106,6 +147,8 @@ size_t RequestParser::ReadBody(absl::string_view bytes) {
   absl::StrAppend(&unparsed_, bytes);
   absl::string_view rest = unparsed_;
   while (!rest.empty() && !failure_.has_value()) {
+    if (beast_->awaits_chunk())
+      PadChunkSize(unparsed_, unparsed_.size() - rest.size());
     const size_t count = Parse(rest);
     if (count == 0) break;
     rest.remove_prefix(count);
@@ -133,7 +176,8 @@ void RequestParser::TakeRequestLine(absl::string_view line) {
   }
   // A later minor version counts as 1.1 (RFC 9110, 2.5).
   request_.is_http_1_0 = minor == "0";
-  Parse(absl::StrCat(words[0], " ", words[1],
+  Parse(absl::StrCat(words[0], " ",
+                     absl::StrReplaceAll(words[1], {{"\t", "%09"}}),
                      request_.is_http_1_0 ? " HTTP/1.0\r\n" : " HTTP/1.1\r\n"));
   // Some versions of Beast ignore the case of a method.
   const http::verb method = beast_->get().method();
@@ -143,10 +187,18 @@ void RequestParser::TakeRequestLine(absl::string_view line) {
 }
 
 void RequestParser::TakeHeaderLine(absl::string_view line) {
-  absl::StrAppend(&unparsed_, line, "\r\n");
+  const bool is_continuation = line.find_first_of(" \t") == 0;
+  // Beast unfolds only short headers.
+  if (is_continuation && !unparsed_.empty())
+    unparsed_.resize(unparsed_.size() - 2);
+  if (absl::StartsWithIgnoreCase(line, kConnectionHeader)) {
+    unparsed_ += KeepKnownOptions(line.substr(line.find(':') + 1));
+  } else {
+    absl::StrAppend(&unparsed_, line);
+  }
+  unparsed_ += "\r\n";
   if (line.empty()) return EndHead();
   // A proxy could frame such a request otherwise (RFC 9112, 5.1).
-  const bool is_continuation = line[0] == ' ' || line[0] == '\t';
   if (!is_continuation && line.find(' ') < line.find(':')) {
     Fail(HttpStatus::kBadRequest,
          "a header's name contains a space; remove it");

@@ -120,6 +120,22 @@ TEST_F(HttpCodecTest, AcceptsAHeadAsPeopleTypeIt) {
             "a");
 }
 
+TEST_F(HttpCodecTest, AcceptsWhatFormerReleasesAccepted) {
+  EXPECT_EQ(Accepted(Get("/v1/lock?key=a\tb")).lock.key, "a\tb");
+  for (const std::string& header :
+       {absl::StrCat("Connection: close;\r\n"),
+        absl::StrCat("X: a\r\n ", std::string(5000, 'b'), "\r\n")})
+    EXPECT_EQ(Accepted(Get("/v1/lock?key=a", header)).lock.key, "a");
+  const std::string padded =
+      absl::StrCat(kChunkedHead,
+                   "8  \r\n{\"key\":\"\r\n2 \r\na \r\ne "
+                   "\r\n\",\"token\":\"7\"}\r\n0 \r\n\r\n");
+  EXPECT_EQ(Accepted(padded).lock.key, "a ");
+  ClientCodec::Step step;
+  for (const char byte : padded) step = codec_->Receive({&byte, 1});
+  EXPECT_EQ(step.request.value_or(LocalRequest()).lock.key, "a ");
+}
+
 TEST_F(HttpCodecTest, RefusesALengthThatIsRepeatedWithTheSameValue) {
   ExpectAbandoned(Post("/v1/check", "{}", "Content-Length: 2\r\n"), 400);
   ExpectAbandoned(Get("/v1/status", "Content-Length: 0, 0\r\n"), 400);
