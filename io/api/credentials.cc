@@ -173,12 +173,25 @@ void CredentialFiles::Watch() {
   // A certificate may become valid.
   constexpr int kLooksPerRetry = 30;
   constexpr int kLooksPerLookUp = 10;
+  constexpr int kUnsettledLooksMax = 5;
+  int64_t settled_at = 0;
   std::unique_lock lock(mutex_);
   for (int64_t look = 1; !has_stopped_.wait_for(
            lock, std::chrono::seconds(1), [this] { return is_stopping_; });
        ++look) {
     // Somebody may still be writing the others.
     const Groups settled = {security_.Look(), access_.Look()};
+    if (settled.security && settled.access) settled_at = look;
+    if ((look - settled_at) % kLooksPerRetry == kUnsettledLooksMax) {
+      LogTo(log_.get(), LogEvent::kKeysUnreadable, [&] {
+        return WithReason(settled.security
+                              ? "keeping the previous access rules: "
+                              : "keeping the previous keys, certificates and "
+                                "revocation list: ",
+                          "the files keep changing; leave them alone for two "
+                          "seconds, or send SIGHUP");
+      });
+    }
     const bool has_news =
         (settled.security && security_.seen != security_.read) ||
         (settled.access && access_.seen != access_.read);

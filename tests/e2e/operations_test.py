@@ -312,6 +312,7 @@ class OperationsTest(unittest.TestCase):
         await_true("the first request", lambda: not is_refused())
         output_of(PROGRAM, "cert", "revoke", "web", "--dir", self.folder)
         await_true("the revocation", is_refused)
+        await_true("the warning", lambda: access.touch() or "keep changing" in self.log())
 
     def test_a_founder_that_declines_to_vote_is_refused_by_print_config(self):
         flags = ["--name", "a", "--founders", "a,b,c", "--vote", "never", "--print-config"]
