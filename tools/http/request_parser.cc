@@ -55,9 +55,8 @@ void PadChunkSize(std::string& bytes, size_t at) {
   const size_t end = bytes.find_first_not_of(' ', spaces);
   if (end == std::string::npos || spaces == digits || bytes[end] != '\r')
     return;
-  bytes.replace(
-      digits, end - digits,
-      std::string(end - spaces, '0') + bytes.substr(digits, spaces - digits));
+  std::fill(&bytes[spaces], &bytes[end], '0');
+  std::rotate(&bytes[digits], &bytes[spaces], &bytes[end]);
 }
 
 // Beast refuses a Connection header unless all its options are tokens.
