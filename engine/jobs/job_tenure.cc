@@ -569,10 +569,11 @@ bool JobTenure::StepEnding(const Context& context) {
   if (due_ == FastInstant::Never()) due_ = now + kLastWriteMax;
   if (!status_.is_written() && due_ > now) return false;
   // There may be no next runner, or it may not find the retry in the status.
+  // Even a chosen successor may be stopping.
+  const JobStatus& status = status_.status();
+  if (status.retry.has_value())
+    TraceUnstarted(context, status.last()->tick, status.last()->attempt + 1);
   if (ending_.successor.empty()) {
-    const JobStatus& status = status_.status();
-    if (status.retry.has_value())
-      TraceUnstarted(context, status.last()->tick, status.last()->attempt + 1);
     const JobDrop due =
         plan_.Between(plan_.last(), context.now.wall - context.job.delay());
     if (due.count > 0 && !status.retired_at.has_value())

@@ -183,6 +183,23 @@ void EditBeforeARetry(JobScene& scene) {
   scene.DemandDropped(JobDrop::kChanged, 1);
 }
 
+// The processes of the failed run delay the handover, and both runners stop
+// meanwhile.
+void StopDuringAHandover(JobScene& scene) {
+  scene.job.schedule = OnDemand();
+  scene.job.policy.retries = 1;
+  scene.job.policy.retry_delay = absl::Milliseconds(100);
+  scene.stage.habits() = {.fails = Rate::Percent(100),
+                          .leaves_processes = Rate::Percent(100)};
+  scene.Start(0);
+  scene.Start(1);
+  if (!scene.RunByTrigger()) return;
+  scene.simulation.RunUntil(scene.runs()[0].CommandEnd() +
+                            scene.job.policy.retry_delay +
+                            RunnerProcess::kGrace / 2);
+  scene.Audit();
+}
+
 // Replaces one word of each line, or cuts the line there.
 void Garble(Chance& chance, std::string& text) {
   std::vector<std::string> lines =
@@ -233,7 +250,8 @@ std::vector<JobEpisode> ListRoutineEpisodes() {
       {"restarts", RestartInTurn},         {"long-run", OutlastTicks},
       {"spread", SpreadOverHosts},         {"idle", StayIdle},
       {"conflict", DisagreeWithTheRunner}, {"retirement", Retire},
-      {"retry", EditBeforeARetry},         {"tampering", TamperWithTheStatus}};
+      {"retry", EditBeforeARetry},         {"handover", StopDuringAHandover},
+      {"tampering", TamperWithTheStatus}};
 }
 
 }  // namespace cachalot::sim
