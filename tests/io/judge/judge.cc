@@ -446,6 +446,13 @@ void Judge::CheckStop(const Process& process, Holding& holding) {
   if (!holding.stop.has_value()) return;
   const bool has_stopped = holding.stop->stop_requested();
   if (has_stopped) ++counters_.stops;
+  // After a stall the service may read the clock before the engine's next step.
+  if (has_stopped && !holding.must_stop) {
+    const std::optional<Client::Held> held =
+        process.driver->node().client().Find(holding.request);
+    holding.must_stop = held.has_value() &&
+                        held->belief_end <= process.driver->ReadClock().fast;
+  }
   if (has_stopped && !holding.must_stop && !process.is_leaving) {
     Complain(sim::Say(NameOf(process.id), "'s holder of ", holding.key,
                       " is stopped, though the lock is held for certain"));
