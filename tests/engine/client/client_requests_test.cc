@@ -280,11 +280,12 @@ TEST(RequestTest, TheEndOfAWithdrawnWaitCausesNoSecondWithdrawal) {
   LoneClient lone;
   lone.Open();
   lone.Withdraw(lone.Wait("k", absl::Seconds(1)));
-  const Sequence first = lone.Sent<Withdraw>()->sequence;
-  for (int i = 0; i < 100; ++i) {
-    lone.Pass(absl::Milliseconds(50));
-    ASSERT_EQ(lone.Sent<Withdraw>()->sequence, first);
-  }
+  const Sequence first = lone.Sent<Withdraw>().value().sequence;
+  lone.Pass(absl::Seconds(5));
+  int copies = 0;
+  for (; const auto copy = lone.Sent<Withdraw>(); ++copies)
+    EXPECT_EQ(copy->sequence, first);
+  EXPECT_GT(copies, 0);
 }
 
 TEST(RequestTest, WithdrawnBeforeItIsSentItNeverIs) {
