@@ -113,7 +113,7 @@ class PageTest(unittest.TestCase):
 
     def chip(self, group, text):
         for chip in self.elements(f"#{group} .chip"):
-            if chip.text.split("\n")[0].split(" ")[0] == text:
+            if chip.get_attribute("title") == text:
                 return chip
         raise AssertionError(f"no chip {text} in {group}")
 
