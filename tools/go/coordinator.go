@@ -222,8 +222,9 @@ func (c *Coordinator) GetLocks() (map[string]string, error) {
 // If the program has used a lock's Context, Err or Remaining, work may be under
 // way. That lock is released by its Release, or at the end of its validity. Close
 // waits for that for two seconds at most. If the process exits first, the agent frees
-// the lock: at once over a socket, and within a minute over TLS. Close fails with
-// ErrUnknown if it could not arrange that.
+// the lock: at once over a socket, and within a minute over TLS. An agent that stops in
+// that minute leaves the lock to its lease, so over TLS Close fails with ErrUnknown
+// if the lease outlasts the validity.
 func (c *Coordinator) Close() error {
 	var releasing []*HeldLock
 	d := c.driver
@@ -248,9 +249,14 @@ func (c *Coordinator) Close() error {
 	}
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	if count := d.holder.Leases.CountUnbound(); count > 0 {
-		text := fmt.Sprintf("if the process exits now, %d locks may stay held for their whole leases", count)
-		return toError(wire.Unknown(text)).of("close", "")
+	left, unbound := d.holder.Leases.CountLeftBehind()
+	if left == 0 {
+		return nil
 	}
-	return nil
+	fate := "the agent frees them within a minute, unless it stops first"
+	if unbound > 0 {
+		fate = "they may stay held for their whole leases"
+	}
+	text := fmt.Sprintf("locks in use are still held (%d); if the process exits now, %s. Release each lock before Close", left, fate)
+	return toError(wire.Unknown(text)).of("close", "")
 }

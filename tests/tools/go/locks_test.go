@@ -127,15 +127,22 @@ func TestACloseLeavesTheReleaseToTheWorkThatWatchesALock(t *testing.T) {
 	acquire(t, other, "forgotten", time.Minute, nil)
 }
 
-func TestACloseReportsALockThatItCannotBindToItsConnection(t *testing.T) {
+func TestACloseReportsALockWhoseLeaseOutlastsItsValidity(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1)
 	served, unserved := c.connect(t, true, 0), c.connect(t, true, 0)
 	acquire(t, served, "first", time.Hour, nil).Context()
 	acquire(t, unserved, "second", time.Hour, nil).Context()
-	must(t, served.Close())
+	brief := c.connect(t, true, 0)
+	acquire(t, brief, "brief", 10*time.Second, nil).Context()
+	must(t, brief.Close())
+	err := served.Close()
+	expectError(t, err, cachalot.ErrUnavailable, cachalot.ErrUnknown)
+	expect(t, strings.Contains(err.Error(), "within a minute"), true)
 	c.agents[0].end(t, syscall.SIGKILL)
-	expectError(t, unserved.Close(), cachalot.ErrUnavailable, cachalot.ErrUnknown)
+	err = unserved.Close()
+	expectError(t, err, cachalot.ErrUnavailable, cachalot.ErrUnknown)
+	expect(t, strings.Contains(err.Error(), "whole leases"), true)
 }
 
 func TestEachOutageIsLoggedOnce(t *testing.T) {

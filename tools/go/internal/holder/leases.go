@@ -109,7 +109,7 @@ type Leases struct {
 	slack    time.Duration
 	onExpiry func(*Lease)
 	byToken  map[int64]*Lease
-	unbound  map[*Lease]bool // after a close: those that an exit would leave held beyond their validity
+	unbound  map[*Lease]bool // after a close: those whose lease outlasts their validity; false once they are bound
 	due      []*Lease
 	listenAt time.Duration
 	shared   *sharedLeases
@@ -118,8 +118,16 @@ type Leases struct {
 // Count returns the number of locks that are kept.
 func (s *Leases) Count() int { return len(s.byToken) }
 
-// CountUnbound returns how many locks of a closed holder would outlast their validity if the process exited now.
-func (s *Leases) CountUnbound() int { return len(s.unbound) }
+// CountLeftBehind returns how many locks of a closed holder have a lease that outlasts their validity,
+// and how many of these no agent would release if the process exited now.
+func (s *Leases) CountLeftBehind() (all, unbound int) {
+	for _, isUnbound := range s.unbound {
+		if isUnbound {
+			unbound++
+		}
+	}
+	return len(s.unbound), unbound
+}
 
 func (s *Leases) has(lease *Lease) bool { return s.byToken[lease.Name.Token] == lease }
 
@@ -202,7 +210,9 @@ func (s *Leases) takeOrder(lease *Lease, order *wire.MustRelease) bool {
 // onResult takes in the answer to a renewal or a check, or a notice.
 func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Item, isRenewal bool) {
 	if s.unbound[lease] && (result.MustRelease != nil || result.Outcome == "not-held" || result.Outcome == "ok" && isRenewal) {
-		delete(s.unbound, lease)
+		if s.unbound[lease] = false; result.MustRelease != nil || result.Outcome != "ok" {
+			delete(s.unbound, lease)
+		}
 		s.shared.leave(lease)
 	}
 	switch {
