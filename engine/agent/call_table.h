@@ -41,6 +41,8 @@ struct NodeCall {
     kVerify,
     kWatch,
     kListAttached,  // a page of the grants on a shared lease
+    kFindLapsed,    // a read of a LapsedGrant
+    kReclaim,       // its move to the present session
     kOther,
   };
   Kind kind = Kind::kOther;

@@ -70,7 +70,10 @@ void Custodian::OnDisconnected(const Now& now, ConnectionId id) {
       calls_.Detach(request, now.fast + kReconnectGrace);
     }
   }
-  if (!client.is_attached()) clients_.SweepAt(client, now.slow);
+  if (!client.is_attached()) {
+    clients_.SweepAt(client, now.slow);
+    lapsed_.ScheduleAll(id, now.fast);
+  }
   clients_.Settle(client, shares_);
 }
 
@@ -83,6 +86,7 @@ void Custodian::OnDied(const Now& now, ConnectionId id) {
   for (const auto& [request, none] : client->background)
     calls_.Withdraw(request);
   clients_.SweepAt(*client, now.slow);
+  lapsed_.ScheduleAll(id, now.fast);
 }
 
 Custodian::Stake Custodian::FindStake(ConnectionId id) const {
@@ -129,9 +133,10 @@ void Custodian::Sweep(const Now& now, ConnectionId id) {
       break;
     }
     client.swept = (*next).first;
-    const SlowInstant due =
-        client.is_dead ? now.slow
-                       : PrepareGiveBack(now, *grants_.Find(client.swept));
+    Custody& custody = *grants_.Find(client.swept);
+    const SlowInstant due = client.is_dead && !custody.is_reclaimed
+                                ? now.slow
+                                : PrepareGiveBack(now, custody);
     if (due == SlowInstant::Never()) continue;
     client.next_sweep_at = std::max(client.next_sweep_at, due);
     if (due <= now.slow) GiveBack(now, client.swept);
@@ -350,6 +355,17 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
     case Kind::kListAttached:
       OnListed(now, request, call, std::move(answer));
       break;
+    case Kind::kReclaim:
+      if (answer.outcome == Outcome::kOk) {
+        OnReclaimed(now, request, std::move(call), answer);
+        break;
+      }
+      [[fallthrough]];
+    case Kind::kFindLapsed:
+    case Kind::kRelease:
+      OnLapsedAnswer(now, request, call, answer);
+      replies_.Send(call.to, std::move(answer));
+      break;
     case Kind::kFindTtl:
     case Kind::kLocate:
     case Kind::kVerify:
@@ -365,7 +381,6 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
         break;
       }
       [[fallthrough]];
-    case Kind::kRelease:
     case Kind::kWatch:
     case Kind::kOther:
       replies_.Send(call.to, std::move(answer));
@@ -526,6 +541,8 @@ Custody& Custodian::Add(Custody&& added, ConnectionId named_by) {
   CountOwner(custody.key, custody.owner, 1);
   if (IsAnchor(custody.key)) ++anchors_;
   NameBy(custody, named_by);
+  if (LapsedGrant* const lapsed = lapsed_.Find(custody.token))
+    ForgetLapsed(*lapsed);
   return custody;
 }
 
@@ -582,6 +599,7 @@ bool Custodian::IsAttached(const Custody& custody) const {
 void Custodian::Bind(Custody& custody, ConnectionId id) {
   const ConnectionId before = std::exchange(custody.bound_to, id);
   if (before == id) return;
+  custody.is_reclaimed = false;
   if (ClientConnection* const client = clients_.Find(id)) {
     client->bound.TryEmplace(custody.token);
     clients_.Settle(*client, shares_);
@@ -724,6 +742,8 @@ void Custodian::GiveBack(const Now& now, FencingToken token) {
       held.is_revoked() ? held.revocation : LossReason::kExpired;
   const std::string text =
       held.is_revoked() ? held.revocation_text : "its connection has ended";
+  // The session may end before the release takes effect.
+  LapsedGrant* const lapsed = needs_custody ? KeepLapsed(held) : nullptr;
   Custody custody =
       Drop(now, token, reason, text, is_dead ? client->id : ConnectionId());
   ReleaseRequest release = {
@@ -735,16 +755,18 @@ void Custodian::GiveBack(const Now& now, FencingToken token) {
                     ? custody.terms.holder
                     : 0,
       .needs_custody = needs_custody};
-  Begin({.kind = Kind::kRelease,
-         .terms = {.client = custody.terms.client},
-         // The log has told of the expiry.
-         .key = custody.state == Custody::State::kExpired
-                    ? ""
-                    : std::move(custody.key),
-         .owner = std::move(custody.owner),
-         .token = token,
-         .asked_at = now.fast},
-        std::move(release));
+  const RequestId request =
+      Begin({.kind = Kind::kRelease,
+             .terms = {.client = custody.terms.client},
+             // The log has told of the expiry.
+             .key = custody.state == Custody::State::kExpired
+                        ? ""
+                        : std::move(custody.key),
+             .owner = std::move(custody.owner),
+             .token = token,
+             .asked_at = now.fast},
+            std::move(release));
+  if (lapsed != nullptr) lapsed_.Await(*lapsed, request);
 }
 
 // The release would follow the retry in the log, and end the grant that the
@@ -800,6 +822,10 @@ void Custodian::Learn(const Now& now, Custody& custody,
     Drop(now, custody.token, custody.revocation,
          std::string(custody.revocation_text));
   } else {
+    if (LapsedGrant* const lapsed =
+            IsLoss(notice) ? KeepLapsed(custody) : nullptr)
+      lapsed_.Schedule(*lapsed,
+                       IsAttached(custody) ? custody.lease_end : now.fast);
     // The holder of a portable grant may yet move it here, or to another agent.
     Drop(now, custody.token,
          custody.is_portable() ? LossReason::kNone : notice.reason,
@@ -809,6 +835,7 @@ void Custodian::Learn(const Now& now, Custody& custody,
 
 void Custodian::OnSession(const AnnounceSession& session) {
   features_ = session.features;
+  if (session.session != SessionId()) node_ = session.session.node;
   grants_.OnSession(session);
 }
 
@@ -909,6 +936,7 @@ void Custodian::OnTime(const Now& now) {
   }
   SettleEndedLeases(now);
   for (const ConnectionId id : clients_.ListSweepsDue(now.slow)) Sweep(now, id);
+  LookUpLapsed(now);
   if (leave_.has_value() && leave_->by <= now.fast) RevokeUnreleased(now);
   board_.OnTime(now.fast, replies_);
 }
@@ -947,8 +975,9 @@ void Custodian::RevokeUnreleased(const Now& now) {
 Deadline Custodian::NextDeadline() const {
   Deadline next = grants_.NextDeadline();
   next.slow = std::min(next.slow, clients_.NextSweep(last_time_.slow));
-  next.fast = std::min({next.fast, board_.NextDeadline(), calls_.NextDeadline(),
-                        silence_.NextDeadline()});
+  next.fast =
+      std::min({next.fast, board_.NextDeadline(), calls_.NextDeadline(),
+                silence_.NextDeadline(), lapsed_.NextDue(last_time_.fast)});
   if (leases_.has_ended()) next.fast = last_time_.fast;
   if (leave_.has_value() && !leave_->has_revoked) {
     next.fast = std::min(next.fast, leave_->by);

@@ -15,6 +15,7 @@
 #include "engine/agent/client_request.h"
 #include "engine/agent/client_table.h"
 #include "engine/agent/custody.h"
+#include "engine/agent/lapsed_grants.h"
 #include "engine/agent/notice_board.h"
 #include "engine/agent/ownership.h"
 #include "engine/agent/protocol.h"
@@ -276,6 +277,19 @@ class Custodian {
                    Answer& answer);
   void ResumeDeferred(const Now& now, RequestId request, const Answer& answer);
 
+  // Grants of an earlier session: custodian_lapsed.cc.
+  // Null if the agent owes no release. Otherwise the caller schedules it, or
+  // awaits a request.
+  LapsedGrant* KeepLapsed(const Custody& custody);
+  void ForgetLapsed(LapsedGrant& grant);
+  void AskAboutLapsed(const Now& now, LapsedGrant& grant, Kind kind,
+                      Request&& body);
+  void LookUpLapsed(const Now& now);
+  void OnLapsedAnswer(const Now& now, RequestId request, const Call& call,
+                      const Answer& answer);
+  void OnReclaimed(const Now& now, RequestId request, Call&& call,
+                   const Answer& answer);
+
   // Grants.
   Custody& Add(Custody&& custody, ConnectionId named_by);
   // What the node, or the grant's shared lease, says of it. May end it.
@@ -317,12 +331,14 @@ class Custodian {
   CustodianOptions options_;
   bool trusts_local_users_ = true;
   std::optional<uint32_t> features_;  // nothing before the first session
+  NodeId node_;                       // of the last session
   std::optional<Leave> leave_;
   Now last_time_;  // of OnTime()
 
   ClientTable clients_;
   CustodyTable grants_;
   SharedLeases leases_;
+  LapsedGrants lapsed_;
   size_t anchors_ = 0;  // among `grants_`
   NoticeBoard board_;
   SilenceWatch silence_;

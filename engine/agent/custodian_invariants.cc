@@ -63,6 +63,7 @@ void Custodian::CheckInvariants() const {
   grants_.CheckInvariants();
   leases_.CheckInvariants(grants_);
   calls_.CheckInvariants();
+  lapsed_.CheckInvariants();
   Recount recount;
   for (const FencingToken token : grants_.ListTokens()) {
     const Custody& custody = *grants_.Find(token);
@@ -73,6 +74,12 @@ void Custodian::CheckInvariants() const {
       CHECK(calls_.Find(custody.request)->takes_back) << token;
   }
   for (const auto& [request, call] : calls_.all()) recount.Add(call);
+  for (const auto& [token, grant] : lapsed_.all()) {
+    ++recount.connections[grant.bound_to].calls;
+    CHECK(grants_.Find(token) == nullptr) << token;
+    if (grant.request != RequestId())
+      CHECK(calls_.Find(grant.request) != nullptr) << token;
+  }
   for (const auto& [id, client] : clients_.all()) {
     const Recount::Connection& found = recount.connections[id];
     CHECK(client.calls == found.calls + leases_.CountEnded(id)) << id;

@@ -59,6 +59,9 @@ struct Custody {
   Place place = Place::kNode;
   bool is_counted_lost = false;  // in Custodian::locks_lost()
   bool is_refreshing = false;    // a Call::Kind::kRefresh is open
+  // The agent has moved it here after `bound_to` had ended, so that program may
+  // not have been its last holder.
+  bool is_reclaimed = false;
   // The embedder has made progress since the last renewal by the member.
   bool has_progress = false;
   uint64_t lease = 0;     // its AgentLease, if it is attached or an anchor

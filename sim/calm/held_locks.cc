@@ -1,5 +1,6 @@
 #include "sim/calm/held_locks.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -71,7 +72,9 @@ void HeldLocks::Renew() {
     ++next_.number;
     request.shared.Make() = std::exchange(next_, {.number = next_.number});
     const AgentReply reply = client().Ask(request);
-    stage_.Demand(reply.belief > ttl_ / 2, "the shared lease is renewed");
+    stage_.Demand(
+        reply.belief > std::min(ttl_, agent().grants().promise_max()) / 2,
+        "the shared lease is renewed");
     for (const LeaseReport& missing : reply.leases) {
       next_.detach.push_back(missing.token);
       if (locks_.contains(missing.token)) alone_.push_back(missing.token);

@@ -172,6 +172,23 @@ void ReleaseAfterADeath(Stage& stage, const HoldingWay& way) {
   stage.Demand(CountLost(stage) == lost, "no lock counts as lost");
 }
 
+void ReleaseAfterAnOutage(Stage& stage, const HoldingWay& way) {
+  World& world = stage.world();
+  HeldLocks held(stage, way, absl::Hours(1));
+  if (stage.has_failed()) return;
+  for (const HostId other : world.hosts()) {
+    CutLink(world, held.host(), other);
+    CutLink(world, other, held.host());
+  }
+  const bool dies_early = stage.Toss();
+  if (dies_early) held.client().Die();
+  stage.Wait(2 * LeaseOptions().session_ttl + kHandoverMax);
+  AwaitHealing(stage);
+  if (!dies_early) held.client().Die();
+  ExpectEnds(stage, held, LockEvent::Kind::kLost,
+             held.agent().grants().validity_max() + kHandoverMax);
+}
+
 void RevokeOnLeaving(Stage& stage, const HoldingWay& way) {
   HeldLocks held(stage, way, kEpisodeTtl);
   if (stage.has_failed()) return;
@@ -223,6 +240,7 @@ std::vector<Episode> ListHoldingEpisodes() {
           {"revocation of a holder", InEveryWay<TellOfARevocation>},
           {"expiry of a holder", InEveryWay<ReportAnExpiry>},
           {"death of a holder", InEveryWay<ReleaseAfterADeath>},
+          {"death in an outage", InAnyWay<ReleaseAfterAnOutage>},
           {"leave under a holder", InAnyWay<RevokeOnLeaving>},
           {"death of a waiter", EndBackgroundWaitsAtADeath}};
 }

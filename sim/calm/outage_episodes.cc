@@ -26,13 +26,6 @@ bool AwaitShippedTimeouts(Stage& stage) {
   });
 }
 
-void AwaitHealing(Stage& stage) {
-  stage.world().network().MendAll(stage.world().now());
-  DemandService(stage, kRequestTimeout);
-  stage.AwaitNone("all show a working cluster", kDetectionMax, FindFalseView);
-  AwaitSettledVotes(stage);
-}
-
 void DemandOutage(Stage& stage, HostId host) {
   const Node& node = *stage.world().node(host);
   const uint64_t voters = node.consensus().configuration().voters.size();

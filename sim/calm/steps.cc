@@ -102,4 +102,11 @@ void CutLink(World& world, HostId a, HostId b) {
   world.network().Cut(HostAddress(b), HostAddress(a));
 }
 
+void AwaitHealing(Stage& stage) {
+  stage.world().network().MendAll(stage.world().now());
+  DemandService(stage, kRequestTimeout);
+  stage.AwaitNone("all show a working cluster", kDetectionMax, FindFalseView);
+  AwaitSettledVotes(stage);
+}
+
 }  // namespace cachalot::sim

@@ -57,6 +57,9 @@ bool AwaitSettledVotes(Stage& stage);
 // In both directions.
 void CutLink(World& world, HostId a, HostId b);
 
+// Mends all links, and demands that the cluster recovers.
+void AwaitHealing(Stage& stage);
+
 }  // namespace cachalot::sim
 
 #endif  // SIM_CALM_STEPS_H_

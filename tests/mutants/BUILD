@@ -9,6 +9,7 @@ mutants(
             "//engine/agent:custodian.cc": [
                 "all_callers_share_alike",
                 "closed_connection_loses_its_place",
+                "binding_ends_with_the_session",
                 "closed_connection_taken_for_death",
                 "death_waits_for_the_promise",
                 "leave_does_not_wait",

@@ -1,0 +1,130 @@
+#include <utility>
+#include <variant>
+
+#include "gtest/gtest.h"
+#include "tests/engine/agent/custodian_fixture.h"
+
+namespace cachalot {
+namespace {
+
+class LapsedGrantsTest : public CustodianTest {
+ protected:
+  LapsedGrantsTest() {
+    lease_ = absl::Hours(1);
+    Hold();
+  }
+
+  void EndSession() {
+    Pass(absl::Seconds(9));
+    Notify(Belief::kLost, LossReason::kExpired);
+  }
+  void OpenSession() {
+    custodian_.OnSession({.belief_end = now_.fast + absl::Hours(2),
+                          .validity_max = absl::Minutes(1),
+                          .features = kAllFeatures});
+    Pass();
+  }
+  template <typename Body>
+  void Reply(Answer answer) {
+    ASSERT_EQ(submitted().size(), 1U);
+    ASSERT_TRUE(std::holds_alternative<Body>(submitted().back().body));
+    request_ = submitted().back().request;
+    submitted().clear();
+    answer.outcome = Outcome::kOk;
+    custodian_.OnAnswer(now_, request_, std::move(answer));
+    Pass();
+  }
+  void Locate(NodeId node = NodeId()) {
+    Reply<GetRequest>({.locks = {{.holder = {node}, .remaining = lease_}}});
+  }
+  void Move() {
+    Reply<AcquireRequest>({.token = token_,
+                           .lease_end = now_.fast + lease_,
+                           .is_portable = true});
+  }
+  void ExpectReleaseAfterAllPromises() {
+    Locate();
+    Move();
+    Pass(absl::Minutes(1));
+    EXPECT_FALSE(HasReleased());
+    Pass(absl::Seconds(1));
+    ASSERT_TRUE(HasReleased());
+    EXPECT_TRUE(
+        std::get<ReleaseRequest>(submitted().back().body).needs_custody);
+    Complete();
+    ExpectNothingLeft();
+  }
+  void ExpectNothingLeft() {
+    Pass(absl::Minutes(2));
+    EXPECT_TRUE(submitted().empty());
+    EXPECT_EQ(custodian_.FindClient(kOwn), nullptr);
+  }
+};
+
+TEST_F(LapsedGrantsTest, AClosedConnectionsLockIsReleasedInTheNextSession) {
+  custodian_.OnDisconnected(now_, kOwn);
+  EndSession();
+  EXPECT_TRUE(submitted().empty());
+  OpenSession();
+  ExpectReleaseAfterAllPromises();
+}
+
+TEST_F(LapsedGrantsTest, ALockStaysUntilItsProgramEnds) {
+  EndSession();
+  OpenSession();
+  Pass(absl::Minutes(5));
+  EXPECT_TRUE(submitted().empty());
+  Kill(kOwn);
+  ExpectReleaseAfterAllPromises();
+}
+
+TEST_F(LapsedGrantsTest, EveryFailedStepIsRepeated) {
+  OpenSession();
+  Kill(kOwn);
+  Complete(Outcome::kUnknown);
+  Pass(absl::Seconds(1));
+  Complete(Outcome::kUnavailable);
+  Pass(absl::Seconds(1));
+  Locate();
+  Complete(Outcome::kUnavailable);
+  Pass(absl::Seconds(1));
+  Locate();
+  Move();
+  EndSession();
+  ExpectReleaseAfterAllPromises();
+}
+
+TEST_F(LapsedGrantsTest, ALockThatHasMovedIsLeftAlone) {
+  EndSession();
+  Kill(kOwn);
+  OpenSession();
+  Locate(NodeId{2, 2});
+  ExpectNothingLeft();
+}
+
+TEST_F(LapsedGrantsTest, AHolderThatReturnsKeepsItsLock) {
+  EndSession();
+  custodian_.OnDisconnected(now_, kOwn);
+  OpenSession();
+  Locate();
+  Move();
+  Name(kOther, kRenew, 7);
+  Complete();
+  ExpectNothingLeft();
+}
+
+TEST_F(LapsedGrantsTest, AMoveByTheHolderEndsTheFormerBinding) {
+  EndSession();
+  OpenSession();
+  Send(kOwn, {.operation = kRenew,
+              .lock = {.key = "key", .ttl = lease_},
+              .token = token_,
+              .secret = 7});
+  Move();
+  Kill(kOwn);
+  ExpectNothingLeft();
+}
+
+}  // namespace
+
+}  // namespace cachalot
