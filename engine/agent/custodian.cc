@@ -25,6 +25,25 @@ bool IsLoss(const NotifyHolder& notice) {
          notice.reason != kWithdrawn;
 }
 
+// A renewal that would have moved its grant here, and bound it.
+bool IsFailedBinding(const NodeCall& call, Outcome outcome) {
+  using enum NodeCall::Kind;
+  return (outcome == Outcome::kUnavailable || outcome == Outcome::kUnknown) &&
+         (call.kind == kMove || call.kind == kFindTtl) &&
+         call.former_holder == 0 &&
+         call.terms.binding == GrantTerms::Binding::kConnection;
+}
+
+Custody AsRequested(const NodeCall& move) {
+  Custody custody = {.key = move.key,
+                     .token = move.token,
+                     .terms = move.terms,
+                     .state = Custody::State::kHeld,
+                     .bound_to = move.connection};
+  custody.terms.scope = GrantTerms::Scope::kPortable;
+  return custody;
+}
+
 }  // namespace
 
 Custodian::Custodian(const CustodianOptions& options)
@@ -326,6 +345,11 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
   const bool takes_back = std::exchange(call.takes_back, false);
   const ConnectionId lifeline = call.lifeline;
   if (takes_back) OnTakenBack(now, request, call, answer);
+  if (IsFailedBinding(call, answer.outcome) &&
+      FindGrant(call.token) == nullptr) {
+    if (LapsedGrant* const lapsed = KeepLapsed(AsRequested(call)))
+      lapsed_.Schedule(*lapsed, now.fast);
+  }
   switch (call.kind) {
     case Kind::kAcquire:
     case Kind::kMove:

@@ -17,12 +17,19 @@ constexpr absl::Duration kLookUpPause = absl::Milliseconds(200);
 
 LapsedGrant* Custodian::KeepLapsed(const Custody& custody) {
   ClientConnection* const client = clients_.Find(custody.bound_to);
-  if (client == nullptr || !custody.is_portable() || !custody.is_at_node() ||
+  if (client == nullptr || !custody.is_portable() ||
       custody.state != Custody::State::kHeld ||
       (features_.value_or(0) & kFeatureCustody) == 0) {
     return nullptr;
   }
+  // A failed move proves neither its token nor its holder.
+  LapsedGrant* const earlier = lapsed_.Find(custody.token);
+  if (earlier != nullptr ? earlier->terms.holder != custody.terms.holder
+                         : lapsed_.all().size() >=
+                               options_.limits.locks + options_.limits.attached)
+    return nullptr;
   ++client->calls;
+  if (earlier != nullptr) ForgetLapsed(*earlier);
   return &lapsed_.Add({.key = custody.key,
                        .token = custody.token,
                        .terms = custody.terms,

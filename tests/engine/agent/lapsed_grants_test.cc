@@ -94,6 +94,22 @@ TEST_F(LapsedGrantsTest, EveryFailedStepIsRepeated) {
   ExpectReleaseAfterAllPromises();
 }
 
+TEST_F(LapsedGrantsTest, ARenewalThatFailsInAnOutageBindsItsLock) {
+  Name(kOwn, kKeep, 7);
+  EndSession();
+  for (int copy = 0; copy < 2; ++copy) {
+    Send(kOwn, {.operation = kRenew,
+                .lock = {.key = "key", .ttl = kLease},
+                .token = token_,
+                .release_on_disconnect = true,
+                .secret = 7});
+    Complete(Outcome::kUnavailable);
+  }
+  custodian_.OnDisconnected(now_, kOwn);
+  OpenSession();
+  ExpectReleaseAfterAllPromises();
+}
+
 TEST_F(LapsedGrantsTest, ALockThatHasMovedIsLeftAlone) {
   EndSession();
   Kill(kOwn);
