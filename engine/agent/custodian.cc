@@ -537,6 +537,9 @@ void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
     if (call.shared != nullptr) return ReplyShared(now, call, answer, *custody);
     return ReplyHeld(now, call.to, std::move(answer), *custody);
   }
+  // A move is followed by the shared renewal again, so a stale one could take
+  // the anchor from its holder without end.
+  if (call.shared != nullptr) return replies_.Send(call.to, LockNotHere());
   // It may have moved away, or this member's session may have ended.
   Move(now, std::move(call));
 }

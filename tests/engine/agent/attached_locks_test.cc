@@ -76,6 +76,16 @@ class AttachedLocksTest : public CustodianTest {
   uint64_t renewals_ = 0;
 };
 
+TEST_F(AttachedLocksTest, ASharedRenewalMovesItsAnchorAtMostOnce) {
+  grants_ = 1;
+  RenewShared({});
+  Grant();
+  Notify(Belief::kLost, LossReason::kMoved);
+  Complete(Outcome::kNotHeld);
+  EXPECT_TRUE(submitted().empty());
+  EXPECT_EQ(OutcomeOf(last_id_), Outcome::kUnavailable);
+}
+
 TEST_F(AttachedLocksTest, AWriteIsRefusedIfItsLockCannotBeTakenBack) {
   Share();
   const uint64_t write = Write();
