@@ -19,6 +19,7 @@ constexpr absl::Duration kSharedTtl = absl::Milliseconds(1200);
 // An application offers a lock with its next renewal, and the lease takes it
 // with its own.
 constexpr absl::Duration kAttachMax = absl::Milliseconds(750);
+constexpr absl::Duration kStallMax = absl::Seconds(4);  // of a Mishap
 
 std::vector<LockInfo> ListCommitted(Stage& stage,
                                     const ListLocksRequest& request) {
@@ -112,6 +113,7 @@ void ShareLeases(Stage& stage) {
 void DisturbASharedLease(Stage& stage) {
   SharingHolder holder(&stage);
   holder.Acquire(SharingHolder::kLocks);
+  const uint64_t entries = stage.judge().counters().entries;
   // After a stall the replies to renewals come late, and out of order.
   for (const Mishap mishap :
        {Mishap::kBreak, Mishap::kStall, Mishap::kClientSeesClose}) {
@@ -119,6 +121,11 @@ void DisturbASharedLease(Stage& stage) {
     stage.clients().Inflict(stage.world(), holder.caller.application, mishap);
     stage.Wait(kSharedTtl);
   }
+  // Only the agent that has the anchor hears of its revocation, so no stalled
+  // renewal may be left to move it.
+  stage.Wait(kStallMax - kSharedTtl / 2);
+  stage.DemandCount("entries", stage.judge().counters().entries - entries, 1,
+                    150);
   if (!AwaitAttached(stage, SharingHolder::kLocks, 1)) return;
   const LockInfo anchor = ListAnchors(stage).front();
   const bool is_revoked = stage.Toss();
