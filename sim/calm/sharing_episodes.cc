@@ -41,6 +41,13 @@ size_t CountAttached(Stage& stage) {
   return count;
 }
 
+// Does not rise with the entry that expires the empty lease of an earlier
+// episode.
+uint64_t CountEntriesAndSessions(Stage& stage) {
+  const LockTable& table = stage.judge().table(stage.judge().clusters().back());
+  return stage.judge().counters().entries + table.ListLimits({}).front().used;
+}
+
 bool AwaitAttached(Stage& stage, size_t locks, size_t leases,
                    absl::Duration within = kAttachMax) {
   return stage.Await(Say(locks, " locks share ", leases, " leases"), within,
@@ -88,10 +95,10 @@ void ShareLeases(Stage& stage) {
   stage.Demand(ListAnchors(stage).empty(), "few locks need no shared lease");
   holder.Acquire(SharingHolder::kLocks - 2);
   AwaitAttached(stage, SharingHolder::kLocks, 1);
-  const uint64_t entries = stage.judge().counters().entries;
+  const uint64_t entries = CountEntriesAndSessions(stage);
   stage.Wait(kSharedTtl * 3 / 2);
   stage.DemandCount("entries for six renewals and the keep-alives",
-                    stage.judge().counters().entries - entries, 5,
+                    CountEntriesAndSessions(stage) - entries, 5,
                     9 + stage.world().host_count());
   holder.Acquire(3, kSharedTtl + absl::Milliseconds(1));
   holder.Acquire(SharingHolder::kLocks);
