@@ -254,10 +254,16 @@ Complaint GrantOrder::ObserveSharedRenewal(const Asked& asked,
     if (!reply.shared->is_renewed ||
         absl::c_any_of(reply.shared->missing, is_it))
       continue;
+    // A repeated attachment changes nothing, and the anchor may have been
+    // passed on since the first.
+    const auto has_right = [&](const Asked& lock) {
+      return locks_[lock.key].holders.at(token).request.first == lease ||
+             lock.portable.holder ==
+                 portable_.at(asked.token).asked.portable.holder;
+    };
     const auto grant = portable_.find(token);
     if (grant == portable_.end() || revoked_.contains(token) ||
-        grant->second.asked.portable.holder !=
-            portable_.at(asked.token).asked.portable.holder) {
+        !has_right(grant->second.asked)) {
       return Say("token ", token, " is attached to the shared lease ",
                  asked.token, ", which has no right to it");
     }
