@@ -634,7 +634,9 @@ TEST(LocalServerTest, AnAgentRemovesItsOwnFileOnly) {
   const std::string other = NewPath();
   const std::unique_ptr<Coordinator> second =
       Coordinator::Create(Agent(other)).value();
-  ASSERT_EQ(rename(other.c_str(), path.c_str()), 0);
+  const std::string alias = NewPath();
+  ASSERT_EQ(link(other.c_str(), alias.c_str()), 0);
+  ASSERT_EQ(rename(alias.c_str(), path.c_str()), 0);
   first.reset();
   EXPECT_TRUE(LocalClient::Connect(path).ok());
 }
