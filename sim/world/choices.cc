@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 
 namespace cachalot::sim {
@@ -54,17 +55,18 @@ absl::StatusOr<ChoiceLog> ChoiceLog::Parse(absl::string_view text) {
     ++number;
     const absl::string_view line = absl::StripAsciiWhitespace(raw);
     if (line.empty() || line[0] == '#') continue;
-    const std::vector<absl::string_view> words =
+    std::vector<absl::string_view> words =
         absl::StrSplit(line, ' ', absl::SkipEmpty());
-    ChoicePlace place;
+    const auto numbers = std::find_if_not(words.begin(), words.end(), IsName);
+    ChoicePlace place = {.stream = absl::StrJoin(words.begin(), numbers, " ")};
+    words.erase(words.begin(), numbers);
     uint64_t value = 0;
-    if (words.size() != 5 || !IsName(words[0]) || words[3] != "=" ||
-        !absl::SimpleAtoi(words[1], &place.number) ||
-        !absl::SimpleAtoi(words[2], &place.index) ||
-        !absl::SimpleAtoi(words[4], &value)) {
+    if (words.size() != 4 || place.stream.empty() || words[2] != "=" ||
+        !absl::SimpleAtoi(words[0], &place.number) ||
+        !absl::SimpleAtoi(words[1], &place.index) ||
+        !absl::SimpleAtoi(words[3], &value)) {
       return WrongLine(number, line, "not a choice");
     }
-    place.stream = std::string(words[0]);
     if (log.choices_.contains(place)) {
       return WrongLine(number, line, "this choice was given before");
     }

@@ -96,6 +96,12 @@ TEST(ChoicesTest, ALogIsReadBackFromItsText) {
   EXPECT_EQ(*parsed, log);
 }
 
+TEST(ChoicesTest, TheNameOfAStreamMayHaveSeveralWords) {
+  const absl::StatusOr<ChoiceLog> log = ChoiceLog::Parse("put back 3 0 = 2");
+  ASSERT_TRUE(log.ok()) << log.status();
+  EXPECT_EQ(log->ToText(), "put back 3 0 = 2\n");
+}
+
 TEST(ChoicesTest, CommentsAndEmptyLinesAreSkipped) {
   const absl::StatusOr<ChoiceLog> log =
       ChoiceLog::Parse("# found long ago\n\n  fault 3 0 = 2  \r\n");
