@@ -9,8 +9,6 @@ namespace {
 
 // Until an agent's keep-alives find that the peer has gone.
 constexpr absl::Duration kKeepAliveTimeout = absl::Seconds(8);
-// The minimal choice is the longest, which the explorer needs.
-constexpr absl::Duration kStallMax = absl::Seconds(4);
 
 }  // namespace
 
@@ -57,6 +55,7 @@ void Connections::Inflict(RealInstant now, ConnectionId id, Side to,
   if (mishap == Mishap::kStall || mishap == Mishap::kClientSeesClose) {
     chance_.BeginItem();
     End& end = connection.at(mishap == Mishap::kStall ? to : Side::kAgent);
+    // The minimal choice is the longest, which the explorer needs.
     end.last = std::max(
         end.last,
         now + kStallMax - chance_.Between(absl::ZeroDuration(), kStallMax));

@@ -3,7 +3,12 @@
 
 #include <cstdint>
 
+#include "absl/time/time.h"
+
 namespace cachalot::sim {
+
+// The longest delay of Mishap::kStall.
+inline constexpr absl::Duration kStallMax = absl::Seconds(4);
 
 // What can happen when a client or an agent sends a message.
 enum class Mishap : uint8_t {

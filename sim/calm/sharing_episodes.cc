@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/types/shared_lease.h"
+#include "sim/agents/mishap.h"
 #include "sim/calm/episodes.h"
 #include "sim/calm/script.h"
 #include "sim/calm/steps.h"
@@ -19,7 +20,6 @@ constexpr absl::Duration kSharedTtl = absl::Milliseconds(1200);
 // An application offers a lock with its next renewal, and the lease takes it
 // with its own.
 constexpr absl::Duration kAttachMax = absl::Milliseconds(750);
-constexpr absl::Duration kStallMax = absl::Seconds(4);  // of a Mishap
 
 std::vector<LockInfo> ListCommitted(Stage& stage,
                                     const ListLocksRequest& request) {
