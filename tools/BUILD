@@ -6,8 +6,12 @@ package(default_visibility = ["//tests:__subpackages__"])
 exports_files([
     "ARCHITECTURE.md",
     "BUILD",
-    "bazel",
 ])
+
+filegroup(
+    name = "wrapper",
+    srcs = ["bazel"] + glob(["setup/*"]),
+)
 
 # Installs the library and its programs.
 alias(

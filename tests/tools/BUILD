@@ -6,7 +6,7 @@ sh_test(
     srcs = ["bazel_wrapper_test.sh"],
     data = [
         "//tests/runner:needs",
-        "//tools:bazel",
+        "//tools:wrapper",
     ],
 )
 

@@ -18,7 +18,7 @@ command_that() {
 new_machine() {
   machine="$(mktemp -d "${TEST_TMPDIR}/machine.XXXX")"
   local tool
-  for tool in bash cat cut env getent grep mktemp rm sort; do
+  for tool in bash cat cut env getent grep mktemp readlink rm sort; do
     ln -s "$(command -v "${tool}")" "${machine}/${tool}"
   done
   command_that dpkg-query 'for p in "${@:3}"; do printf "%s:installed " "$p"; done'

@@ -22,7 +22,7 @@ sh_test(
     data = [
         "outside.cc",
         "//:WORKSPACE",
-        "//tools:bazel",
+        "//tools:wrapper",
     ],
     tags = [
         "external",
@@ -39,7 +39,7 @@ sh_test(
     data = [
         "outside.cc",
         "//:WORKSPACE",
-        "//tools:bazel",
+        "//tools:wrapper",
     ],
     tags = [
         "external",

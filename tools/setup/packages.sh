@@ -1,0 +1,151 @@
+# shellcheck shell=bash
+#
+# The packages that a command line of tools/bazel needs.
+#
+# Each entry is a Debian package, and what shows its equivalent on another
+# distribution: a header, a Python module (NAME.py), a file or a program.
+
+# What the programs of //tools are built from.
+program_packages=(
+  bazel-bootstrap:
+  bazel-rules-java:/usr/share/bazel/rules/java
+  bazel-rules-proto:/usr/share/bazel/rules/proto
+  bazel-skylib:/usr/share/bazel/tools/skylib
+  flatbuffers-compiler:flatc
+  g++:g++
+  libabsl-dev:absl/base/config.h
+  libboost-dev:boost/beast/http/parser.hpp
+  libcli11-dev:CLI/CLI.hpp
+  libevent-dev:event2/http.h
+  libflatbuffers-dev:flatbuffers/flatbuffers.h
+  libssl-dev:openssl/ssl.h
+  libtomlplusplus-dev:toml++/toml.h
+  libutf8proc-dev:utf8proc.h
+  libxxhash-dev:xxhash.h
+  libzstd-dev:zstd.h
+  nlohmann-json3-dev:nlohmann/json.hpp
+  rapidjson-dev:rapidjson/reader.h
+  zlib1g-dev:zlib.h
+)
+
+# What //tools:deb needs besides.
+packaging_packages=(debhelper:dh)
+
+# What //tools:release needs besides those.
+release_packages=(
+  busybox:busybox
+  ca-certificates:/etc/ssl/certs/ca-certificates.crt
+  default-jdk-headless:javac
+  jq:jq
+  nodejs:node
+  python3-pip:pip.py
+  python3-setuptools:setuptools.py
+  python3-wheel:wheel.py
+  tzdata:/usr/share/zoneinfo/UTC
+)
+
+# For --config=arm64.
+arm64_packages=(g++-aarch64-linux-gnu:aarch64-linux-gnu-g++ python3:python3 qemu-user:qemu-aarch64)
+
+# What the tests need besides.
+test_packages=(
+  cmake:cmake
+  curl:curl
+  git:git
+  golang-go:go
+  iproute2:ip
+  libbenchmark-dev:benchmark/benchmark.h
+  libgmock-dev:gmock/gmock.h
+  libgtest-dev:gtest/gtest.h
+  librapidcheck-dev:rapidcheck.h
+  make:make
+  openssl:openssl
+  pkgconf:pkg-config
+  procps:pkill
+  python3-gevent:gevent.py
+  python3-pip:pip.py
+  python3-setuptools:setuptools.py
+  python3-wheel:wheel.py
+  python3-yaml:yaml.py
+  redis-server:redis-server
+  tzdata:/usr/share/zoneinfo/UTC
+)
+
+# For --config=clang, --config=fuzz and --config=second_stage.
+clang_packages=(clang:clang libclang-rt-dev:)
+
+# For --config=second_stage.
+second_stage_packages=(
+  checkstyle:checkstyle
+  chromium:chromium
+  chromium-driver:chromedriver
+  clang-format:clang-format
+  clang-tidy:clang-tidy
+  flake8:flake8.py
+  haproxy:/usr/sbin/haproxy
+  junit5:/usr/share/java/junit-jupiter-api.jar
+  libcurator-recipes-java:/usr/share/java/curator-recipes.jar
+  libmaven-compiler-plugin-java:/usr/share/maven-repo/org/apache/maven/plugins/maven-compiler-plugin
+  libmaven-install-plugin-java:/usr/share/maven-repo/org/apache/maven/plugins/maven-install-plugin
+  libnginx-mod-stream:/usr/sbin/nginx
+  libzookeeper-java:/usr/share/java/zookeeper.jar
+  maven:mvn
+  mypy:mypy.py
+  nginx:/usr/sbin/nginx
+  postgresql:/usr/lib/postgresql
+  prometheus:promtool
+  python3-celery:celery.py
+  python3-gunicorn:gunicorn.py
+  python3-psycopg2:psycopg2.py
+  python3-redis:redis.py
+  python3-requests:requests.py
+  python3-selenium:selenium.py
+  shellcheck:shellcheck
+  umoci:umoci
+  uwsgi-plugin-python3:uwsgi
+)
+
+# needs_programs_only ARGUMENT...: whether the targets are programs that take
+# nothing from test_packages.
+needs_programs_only() {
+  local argument targets=0
+  for argument in "$@"; do
+    case "${argument}" in
+      --) break ;;
+      //tools:demo | //tools:cachalot | //tools:time_lock | //tools:simulate | \
+        //tools:bench | //tools:explore | //tools:install | //tools:deb | \
+        //tools:release | //tools/release:cachalot)
+        targets=$((targets + 1)) ;;
+      clean | help | info | shutdown | version) return 0 ;;
+      --output_base=* | --max_idle_secs=* | --config=arm64 | --repo_env=* | --symlink_prefix=*) ;;
+      build | run | -c | --compilation_mode=* | -j | --jobs=*) ;;
+      opt | dbg | fastbuild | [0-9]*) ;;  # what -c and -j say
+      *) return 1 ;;
+    esac
+  done
+  ((targets > 0))
+}
+
+# needed ARGUMENT...: prints the entries that this command line needs.
+needed() {
+  local line=" $* "
+  line="${line// --config / --config=}"
+  printf '%s\n' "${program_packages[@]}"
+  if ! needs_programs_only "$@"; then
+    printf '%s\n' "${packaging_packages[@]}" "${test_packages[@]}"
+  elif [[ "${line}" == *" //tools:deb "* || "${line}" == *" //tools:release "* ]]; then
+    printf '%s\n' "${packaging_packages[@]}"
+  fi
+  case "${line}" in
+    *" --config=second_stage "*)
+      printf '%s\n' "${clang_packages[@]}" "${second_stage_packages[@]}"
+      ;&
+    *" //tools:release "*)
+      printf '%s\n' "${release_packages[@]}"
+      # Other builds of Node.js include npm, and conflict with Debian's package.
+      command -v npm >/dev/null || echo npm:npm
+      ;;
+    *" --config=arm64 "*) printf '%s\n' "${arm64_packages[@]}" ;;
+    *" --config=clang "* | *" --config=fuzz "*) printf '%s\n' "${clang_packages[@]}" ;;
+  esac
+}
