@@ -5,6 +5,7 @@ room_tests(
     helpers = [
         "job_rig.cc",
         "job_rig.h",
+        "port_fixture.h",
     ],
     deps = [
         "//engine/base",

@@ -1,8 +1,12 @@
 #include "engine/jobs/job_status.h"
 
+#include <cstddef>
 #include <string>
+#include <vector>
 
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "engine/types/limits.h"
 #include "gtest/gtest.h"
 
@@ -87,6 +91,85 @@ TEST(JobStatusTest, IgnoresMalformedLines) {
   const JobStatus status = JobStatus::Parse(
       "run-0: 1 2\nrun-1: a b c d e f g\nretry: x\nruns: many\n");
   EXPECT_EQ(status, JobStatus());
+}
+
+TEST(JobStatusTest, EveryFieldSurvivesBeingStored) {
+  const absl::Time time = absl::FromUnixSeconds(900);
+  JobStatus status = MakeBusyStatus("a\\x41 ax41 \\n41\n");
+  status.history[0].duration = absl::Microseconds(1234);
+  status.history[0].is_triggered = true;
+  status.history[1].duration.reset();
+  status.token = FencingToken(7);
+  status.host = status.schedule = status.zone = "text";
+  status.schedule_note = {1, -3600};
+  status.alert_after = absl::Hours(1);
+  status.next_tick = status.triggered_at = status.retired_at =
+      status.resumed_at = time;
+  status.command = 3;
+  status.conflict = {time, 4, "standby"};
+  status.AddDrop({time, time + absl::Minutes(1), 2, 1, JobDrop::kMissed});
+  EXPECT_EQ(JobStatus::Parse(status.ToString()), status);
+
+  for (const bool is_retry : {true, false}) {
+    status.current = JobRun{.tick = is_retry ? status.last()->tick : time,
+                            .start = time,
+                            .attempt = is_retry ? 3U : 1U};
+    EXPECT_EQ(JobStatus::Parse(status.ToString()).current, status.current);
+    EXPECT_EQ(status.ToString().find("retry"), std::string::npos);
+  }
+}
+
+TEST(JobStatusTest, OneDamagedWordVoidsItsLineAlone) {
+  const std::string rest = "\ntoken: 7\nlast-start: 1970-01-01T00:00:05Z\n";
+  const JobStatus without = JobStatus::Parse(rest);
+  for (const char* const line :
+       {"run-0: 1 2 3 4 5 1 text", "drop-0: 1 2 3 4 text", "retry: 5000 1 text",
+        "command: 7 1", "schedule-note: 7 1 2",
+        "conflict: 2027-01-01T00:00:00Z 1 text",
+        "retired: 2027-01-01T00:00:00Z"}) {
+    EXPECT_NE(JobStatus::Parse(line + rest), without) << line;
+    const std::vector<std::string> words = absl::StrSplit(line, ' ');
+    for (size_t i = 1; i < words.size(); ++i) {
+      std::vector<std::string> damaged = words;
+      if (words[i] == "text") {
+        damaged.pop_back();
+      } else {
+        damaged[i] = "?";
+      }
+      const std::string text = absl::StrJoin(damaged, " ");
+      EXPECT_EQ(JobStatus::Parse(text + rest), without) << text;
+    }
+  }
+}
+
+TEST(JobStatusTest, JoinsOnlyConsecutiveTicksWithOneReason) {
+  const auto drop = [](int second, uint32_t attempt, const char* reason) {
+    const absl::Time tick = absl::FromUnixSeconds(second);
+    return JobDrop{tick, tick, 1, attempt, reason};
+  };
+  const auto after = [](const std::vector<JobDrop>& drops) {
+    JobStatus status = MakeBusyStatus();  // its last tick is at 720
+    for (const JobDrop& each : drops) status.AddDrop(each);
+    return status.drops;
+  };
+  const JobDrop later = drop(840, 1, "a");
+  JobDrop both = drop(780, 1, "a");
+  const std::vector<JobDrop> joined = after({both, later});
+  both.last = later.last;
+  both.count = 2;
+  EXPECT_EQ(joined, std::vector{both});
+  for (const JobDrop& first : {drop(780, 1, "b"), drop(780, 2, "a"),
+                               drop(900, 1, "a"), drop(660, 1, "a")})
+    EXPECT_EQ(after({first, later}).size(), 2) << first.ToString();
+  EXPECT_EQ(after({later, drop(900, 2, "a")}).size(), 2);
+  EXPECT_EQ(after(std::vector(20, later)).size(), JobStatus::kHistoryMax);
+}
+
+TEST(JobStatusTest, RetiringCancelsATriggerAndKeepsItsFirstTime) {
+  JobStatus status = {.triggered_at = absl::FromUnixSeconds(1)};
+  status.Retire(absl::FromUnixSeconds(2));
+  status.Retire(absl::FromUnixSeconds(3));
+  EXPECT_EQ(status, JobStatus{.retired_at = absl::FromUnixSeconds(2)});
 }
 
 }  // namespace
