@@ -30,6 +30,8 @@ absl::Status TooLate(FencingToken token, FencingToken highest) {
 
 }  // namespace
 
+FenceGuard::~FenceGuard() = default;
+
 absl::Status FenceGuard::Write(FencingToken token,
                                absl::FunctionRef<absl::Status()> write) {
   if (token.IsNone()) return absl::InvalidArgumentError("a token is required");

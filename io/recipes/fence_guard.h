@@ -29,6 +29,9 @@ class FenceGuard {
   // They may run on several machines if the file system has its locks,
   // flock(2), for all of them.
   explicit FenceGuard(std::string path) : path_(std::move(path)) {}
+  // Not inline: with a release build of Abseil, a program that is compiled
+  // without NDEBUG may be unable to link the destructor of a Mutex.
+  ~FenceGuard();
 
   // Calls `write`, unless somebody was here with a higher token, and returns
   // what it does. One at a time; `write` must not use the guard.

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "cachalot/coordinator.h"
 #include "cachalot/embedded_coordinator.h"
+#include "cachalot/fence_guard.h"
 #include "cachalot/version.h"
 
 namespace {
@@ -32,6 +33,9 @@ absl::Status LockWithAThread() {
   absl::StatusOr<cachalot::HeldLock> lock =
       (*coordinator)->Lock("key", absl::Seconds(30));
   if (!lock.ok()) return lock.status();
+  const absl::Status written = cachalot::FenceGuard().Write(
+      lock->token(), [] { return absl::OkStatus(); });
+  if (!written.ok()) return written;
   if (absl::Status released = lock->Release(); !released.ok()) return released;
   return (*coordinator)->Leave();
 }
