@@ -11,7 +11,7 @@
 
 Then depend on "@cachalot//:cachalot", and build with --cxxopt=-std=c++20.
 
-Everything comes from Debian's packages and nothing is downloaded. Stand-ins
+Everything comes from installed packages and nothing is downloaded. Stand-ins
 carry upstream's own repository names and labels; what a workspace has defined
 before under such a name, Abseil from source, say, is used instead. With
 --repo_env=CC=... and --repo_env=FLATC=..., the stand-ins use the libraries that
@@ -29,6 +29,21 @@ _ABSEIL_ARCHIVES = ["libabsl_%s.a" % name for name in """
     synchronization throw_delegate time time_zone tracing_internal utf8_for_code_point
 """.replace("\n", " ").split(" ") if name]
 
+# The stand-ins that prefer archives. Each gets what is installed as INSTALLED.
+_ARCHIVES = {
+    "com_github_google_flatbuffers": ["libflatbuffers.a"],
+    "com_google_absl": _ABSEIL_ARCHIVES,
+    "com_google_googletest": ["libgmock.a", "libgtest.a", "libgmock_main.a"],
+    "libevent": ["libevent_extra.a", "libevent_core.a"],
+}
+
+# Debian's Bazel needs these packages. Without them, stand-ins suffice for Bazel 7.
+_BAZEL_RULES = {
+    "bazel_skylib": "/usr/share/bazel/tools/skylib",
+    "rules_java": "/usr/share/bazel/rules/java",
+    "rules_proto": "/usr/share/bazel/rules/proto",
+}
+
 def _find_library(ctx, name):
     """The path at which the compiler finds it, or None."""
 
@@ -37,23 +52,34 @@ def _find_library(ctx, name):
     path = ctx.execute([compiler, "-print-file-name=" + name]).stdout.strip()
     return path if "/" in path else None
 
-def _abseil_libraries(ctx):
-    """The archives that are installed or, where there are none, the shared libraries."""
-    archives = [name for name in _ABSEIL_ARCHIVES if _find_library(ctx, name)]
-    shared = [name.replace(".a", ".so") for name in _ABSEIL_ARCHIVES]
-    return archives or [name for name in shared if _find_library(ctx, name)]
+def _libraries(ctx, archives):
+    """Those of the archives that are installed or, if none is, the shared libraries."""
+    shared = [name.replace(".a", ".so") for name in archives]
+    return ([name for name in archives if _find_library(ctx, name)] or
+            [name for name in shared if _find_library(ctx, name)])
+
+def _flatc(ctx):
+    """The flatc of the installation whose library the compiler finds, or that on the PATH."""
+    library = _find_library(ctx, "libflatbuffers.a") or _find_library(ctx, "libflatbuffers.so")
+    if library:
+        flatc = str(ctx.path(library).realpath.dirname).rpartition("/lib")[0] + "/bin/flatc"
+        if ctx.path(flatc).exists:
+            return flatc
+    return str(ctx.which("flatc") or "flatc")
 
 def _stand_in_impl(ctx):
     # Wherever this file's repository is.
     folder = ctx.path(Label("//:WORKSPACE")).dirname
     for step in ["tools", "deps", ctx.attr.folder]:
         folder = folder.get_child(step)
+    if ctx.attr.folder in _BAZEL_RULES and ctx.path(_BAZEL_RULES[ctx.attr.folder]).exists:
+        folder = ctx.path(_BAZEL_RULES[ctx.attr.folder])
     for entry in folder.readdir():
         ctx.symlink(entry, entry.basename)
-    if ctx.attr.folder == "com_google_absl":
-        ctx.file("installed.bzl", "INSTALLED = %r\n" % _abseil_libraries(ctx))
+    facts = "INSTALLED = %r\n" % _libraries(ctx, _ARCHIVES.get(ctx.attr.folder, []))
     if ctx.attr.folder == "com_github_google_flatbuffers":
-        ctx.file("installed.bzl", "FLATC = %r\n" % ctx.os.environ.get("FLATC", "/usr/bin/flatc"))
+        facts += "FLATC = %r\n" % (ctx.os.environ.get("FLATC") or _flatc(ctx))
+    ctx.file("installed.bzl", facts)
 
 _stand_in = repository_rule(
     implementation = _stand_in_impl,
@@ -71,13 +97,6 @@ def _define(names):
                 folder = name,
             )
 
-# Of Debian's Bazel.
-_BAZEL_RULES = {
-    "bazel_skylib": "/usr/share/bazel/tools/skylib",
-    "rules_java": "/usr/share/bazel/rules/java",
-    "rules_proto": "/usr/share/bazel/rules/proto",
-}
-
 def cachalot_deps():
     """What @cachalot//:cachalot needs, and what Bazel 4.2 or 7 itself would fetch."""
     _define([
@@ -91,12 +110,7 @@ def cachalot_deps():
         "xxhash",
         "zstd",
     ])
-    for name, path in _BAZEL_RULES.items():
-        if not native.existing_rule(name):
-            native.local_repository(
-                name = name,
-                path = path,
-            )
+    _define(_BAZEL_RULES)
 
 def cachalot_development_deps():
     """What Cachalot's own programs and tests need besides."""

@@ -1,9 +1,11 @@
+load(":installed.bzl", "INSTALLED")
+
 # Stand-ins for upstream's targets, over libflatbuffers-dev and
 # flatbuffers-compiler.
 
 cc_library(
     name = "flatbuffers",
-    linkopts = ["-l:libflatbuffers.a"],
+    linkopts = ["-l:" + name for name in INSTALLED],
     visibility = ["//visibility:public"],
 )
 

@@ -16,6 +16,13 @@ cc_library(
     }),
 )
 
+# For libcachalot.so.
+cc_library(
+    name = "shared",
+    linkopts = ["-Wl,--as-needed"] + ["-l:" + name.replace(".a", ".so") for name in INSTALLED],
+    visibility = ["//visibility:public"],
+)
+
 # --config=tsan
 config_setting(
     name = "tsan",

@@ -1,18 +1,16 @@
+load(":installed.bzl", "INSTALLED")
+
 # Stand-ins for upstream's targets, over libgtest-dev and libgmock-dev.
 
 cc_library(
     name = "gtest",
-    linkopts = [
-        "-l:libgmock.a",
-        "-l:libgtest.a",
-        "-pthread",
-    ],
+    linkopts = ["-l:" + name for name in INSTALLED if "_main" not in name] + ["-pthread"],
     visibility = ["//visibility:public"],
 )
 
 cc_library(
     name = "gtest_main",
-    linkopts = ["-l:libgmock_main.a"],
+    linkopts = ["-l:" + name for name in INSTALLED if "_main" in name],
     visibility = ["//visibility:public"],
     deps = [":gtest"],
 )

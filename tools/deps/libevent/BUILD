@@ -1,11 +1,10 @@
-# Of libevent-dev. From the archives, so that a program needs no package where
-# it runs.
+load(":installed.bzl", "INSTALLED")
+
+# Of libevent-dev. From the archives if there are any, so that a program needs
+# no package where it runs.
 
 cc_library(
     name = "http",
-    linkopts = [
-        "-l:libevent_extra.a",
-        "-l:libevent_core.a",
-    ],
+    linkopts = ["-l:" + name for name in INSTALLED],
     visibility = ["//visibility:public"],
 )
