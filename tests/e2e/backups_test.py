@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Only its continuation replaces a backup, and a restore happens or is reported."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A job in a delegated cgroup. It needs the right to create one below its own."""
 
 import os

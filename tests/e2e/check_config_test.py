@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`cachalot agent --check-config` refuses what a start would, and changes nothing."""
 
 import contextlib

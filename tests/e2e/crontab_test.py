@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`crontab`, and what `cron` does with its runs: retries, limits, drains and failover."""
 
 import os

@@ -5,6 +5,5 @@ set -euo pipefail
 tests/runner/needs.sh "every case" network-namespaces || exit $(($? != 77))
 as_root=()
 ((EUID == 0)) || as_root=(--map-root-user)
-# Debian's Python, which is the one that has Debian's Selenium.
 LANG=C.UTF-8 exec unshare "${as_root[@]}" --net --mount-proc --pid --kill-child \
-  /usr/bin/python3 -B -m tests.e2e.deployment_test "$@"
+  python3 -B -m tests.e2e.deployment_test "$@"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`cachalot agent --dev`, and what a newcomer types at its clients."""
 
 import fcntl

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """No process of a job outlives its lock: wrappers, by commands, by ways of losing the lock."""
 
 import contextlib
@@ -38,7 +38,7 @@ while [[ -p "$1.fifo" ]] && echo $$ >> "$1"; do read -r -t 0.05 -u 3; done
 WRAPPERS = {
     "sh": '"$0" "$1"; true',
     "timeout": 'timeout 600 "$0" "$1"; true',
-    "python": "/usr/bin/python3 -ISc 'import subprocess, sys;"
+    "python": "python3 -ISc 'import subprocess, sys;"
     ' subprocess.run(sys.argv[1:], start_new_session=True)\' "$0" "$1"',
     "make": 'printf "all:\\n\\t%s %s\\n" "$0" "$1" | make -s -j2 -f -',
     "setsid": 'setsid -w "$0" "$1"',

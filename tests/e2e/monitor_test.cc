@@ -25,7 +25,7 @@ constexpr absl::Duration Patience() { return absl::Seconds(30); }
 // What a program that knows nothing of us gets, its status code last.
 std::string Fetch(const std::string& port, const std::string& page) {
   const auto result =
-      RunCommand({"/usr/bin/python3", "-c",
+      RunCommand({"/usr/bin/env", "python3", "-c",
                   "import sys, urllib.request, urllib.error\n"
                   "try:\n"
                   "  answer = urllib.request.urlopen(sys.argv[1], timeout=20)\n"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An agent among the habits of operators: cleaners, limits, volumes and certificates."""
 
 import os

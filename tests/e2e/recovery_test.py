@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The runbooks for leaving, recovery and restore, with real agents."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What an operator sees of scheduled jobs and revocations, and orders, at any agent."""
 
 import json
@@ -167,10 +167,11 @@ class ScheduledJobsTest(unittest.TestCase):
         missing = self.cron(NEVER_SOON, "true", "--zone", "Europe/Berlin", TZDIR=str(zones))
         self.assertEqual(missing.wait(PATIENCE_S), 2)
         self.assertIn("install tzdata", self.errors.read_text())
-        shutil.copy("/usr/share/zoneinfo/Etc/GMT-1", zones / "City")
+        installed = os.environ.get("TZDIR", "/usr/share/zoneinfo")
+        shutil.copy(f"{installed}/Etc/GMT-1", zones / "City")
         self.cron(NEVER_SOON, "true", "--zone", "City", TZDIR=str(zones))
         self.await_job(lambda job: "T23:00" in (job["next_tick"] or ""))
-        shutil.copy("/usr/share/zoneinfo/Etc/GMT-2", zones / "new")
+        shutil.copy(f"{installed}/Etc/GMT-2", zones / "new")
         (zones / "new").replace(zones / "City")
         self.await_job(lambda job: "T22:00" in (job["next_tick"] or ""))
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An operator's slips with real agents lose no stored value."""
 
 import fcntl

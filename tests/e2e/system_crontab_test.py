@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`crontab --format system`: users, the rights of files, and mail."""
 
 import os

@@ -1,8 +1,8 @@
 #!/bin/bash
 #
-# python.sh MODULE [ARGUMENT...]: runs a module of the tree with Debian's Python.
+# python.sh MODULE [ARGUMENT...]: runs a module of the tree.
 
 set -euo pipefail
 
 export TEST_SRCDIR="${TEST_SRCDIR:-${PWD%/*}}"
-exec /usr/bin/python3 -B -m "$@"
+exec python3 -B -m "$@"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """No module of the Python or the Node.js package depends on itself, even for a type."""
 
 import ast

@@ -8,6 +8,7 @@ import itertools
 import json
 import pathlib
 import subprocess
+import sys
 import time
 
 PATIENCE_S = 60
@@ -33,7 +34,7 @@ class Machine:
         self.root = PREFIX / "machines" / f"{name}-{next(NUMBERS)}"
         self.home = self.root / "home"
         self.environment = {
-            "PATH": f"{PREFIX}/bin:/usr/bin:/usr/sbin",
+            "PATH": f"{PREFIX}/bin:{pathlib.Path(sys.executable).parent}:/usr/bin:/usr/sbin",
             "LD_LIBRARY_PATH": f"{PREFIX}/lib",
             "HOME": str(self.home),
             "LANG": "C.UTF-8",

@@ -1,3 +1,3 @@
 #!/bin/bash
 # Runs the given classes of released_test.py with Debian's Python.
-exec /usr/bin/python3 -B -m tests.released.released_test "$@"
+exec python3 -B -m tests.released.released_test "$@"

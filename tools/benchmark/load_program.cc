@@ -1,5 +1,6 @@
 #include "tools/benchmark/load_program.h"
 
+#include <cstdlib>
 #include <filesystem>
 #include <optional>
 #include <system_error>
@@ -19,8 +20,10 @@ constexpr char kDebianGoPath[] = "/usr/share/gocode";
 }  // namespace
 
 LoadProgram LoadProgram::InPython() {
+  // The default is the Python for which Debian installs redis-py.
+  const char* const python = std::getenv("PYTHON");
   return LoadProgram({kEnvProgram, "PYTHONPATH=tools/python",
-                      "/usr/bin/python3", "-B",
+                      python != nullptr ? python : "/usr/bin/python3", "-B",
                       "tools/benchmark/load/pairs.py"});
 }
 

@@ -231,19 +231,18 @@ absl::StatusOr<PairFigures> RedlockLoad::Run() {
 absl::StatusOr<ChildProcess> StartRedis(int port,
                                         const std::vector<std::string>& flags) {
   std::vector<std::string> command = {
-      "/usr/bin/redis-server", "--bind", "127.0.0.1", "--port",
-      absl::StrCat(port),      "--save", ""};
+      "/usr/bin/env", "redis-server",     "--bind", "127.0.0.1",
+      "--port",       absl::StrCat(port), "--save", ""};
   command.insert(command.end(), flags.begin(), flags.end());
   absl::StatusOr<ChildProcess> server = ChildProcess::Start(std::move(command));
-  if (!server.ok()) {
-    return absl::NotFoundError(absl::StrCat(
-        server.status().message(), "; install the package redis-server"));
-  }
+  if (!server.ok()) return server;
   const absl::Time deadline = absl::Now() + kServerPatience;
   while (const std::optional<std::string> line = server->ReadLine(deadline)) {
     if (absl::StrContains(*line, "Ready to accept")) return server;
   }
-  return absl::UnavailableError("redis-server did not start");
+  return absl::UnavailableError(
+      "redis-server did not start; check that the package redis-server is "
+      "installed");
 }
 
 void Redlock::RemoveFolder::operator()(const std::string* path) const {

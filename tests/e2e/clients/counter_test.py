@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Clients in all languages contend for one lock while their agents fail.
 
 Each client appends "TOKEN BEGIN_NS END_NS NAME" to its file for each time that it held the lock.
@@ -20,7 +20,7 @@ sys.path.insert(0, os.getcwd())
 from tests.e2e.clients.durable_cluster import ClusterTest, now  # noqa: E402
 from tests.released.survey import PATIENCE_S, await_true  # noqa: E402
 
-PYTHON = ["/usr/bin/python3", "tests/tools/python/counter_client.py"]
+PYTHON = ["python3", "tests/tools/python/counter_client.py"]
 CLIENTS = {
     "c++": ["tests/e2e/clients/counter"],
     "curl": ["tests/e2e/clients/counter.sh"],

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Locks over HTTP: what a client is promised holds, whatever is done to its agent."""
 
 import os

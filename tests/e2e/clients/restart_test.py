@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Jobs, waiters and watches go on when their agents restart."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The runner of former tests reports failures, stale entries and a missing history."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What people type means the same in flags, the environment and TOML."""
 
 import json

@@ -6,7 +6,7 @@ genrule(
     testonly = True,
     srcs = ["//tools/http:openapi.yaml"],
     outs = ["openapi.json"],
-    cmd = "/usr/bin/python3 -c 'import json, sys, yaml; json.dump(yaml.safe_load(sys.stdin), sys.stdout)' <$< >$@",
+    cmd = "python3 -c 'import json, sys, yaml; json.dump(yaml.safe_load(sys.stdin), sys.stdout)' <$< >$@",
 )
 
 room_tests(

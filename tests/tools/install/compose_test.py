@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the services of compose.yaml as processes, with folders for volumes and ports of loopback.
 
 It needs no container engine, and therefore does not test the image.

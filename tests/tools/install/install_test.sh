@@ -55,9 +55,10 @@ headers_name_nothing_but_each_other() {
 
 # The installed headers that a program read: those, the system's and its own.
 reads_only_the_prefix() {  # DEPENDENCY_FILE
-  local path
+  local path toolchain
+  toolchain="$(dirname "$(dirname "$(realpath "$(command -v g++)")")")"
   for path in $(sed -e 's/^[^:]*://' -e 's/\\$//' "$1"); do
-    [[ "${path}" == "${prefix}"/* || "${path}" == /usr/* ||
+    [[ "${path}" == "${prefix}"/* || "${path}" == /usr/* || "${path}" == "${toolchain}"/* ||
        "${path}" == outside.cc ]] || fail "${path} was read"
   done
 }
@@ -168,7 +169,7 @@ TEXT
 has_the_python_package() {
   expect_output "*.*.*" env CACHALOT_LIBRARY="${prefix}/lib/libcachalot.so.0" \
     PYTHONPATH="${prefix}/lib/python3/dist-packages" PYTHONDONTWRITEBYTECODE=1 \
-    /usr/bin/python3 -c "import cachalot; print(cachalot.version)"
+    python3 -c "import cachalot; print(cachalot.version)"
 }
 
 cmake_accepts_an_earlier_version_and_refuses_a_later_one() {

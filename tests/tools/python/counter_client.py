@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """counter_client.py threads|asyncio KEY FILE SECONDS
 
 Two workers contend for KEY through CACHALOT_AGENT. Each hold appends "TOKEN BEGIN_NS END_NS NAME"

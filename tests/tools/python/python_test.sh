@@ -9,4 +9,4 @@ export CACHALOT_PROGRAM="${PWD}/tools/cachalot"
 export PYTHONPATH="${PWD}/tools/python:${PWD}"
 # In Bazel's sandbox, the bytecode that a test's first process writes speeds up the others.
 [[ "${PWD}" == */sandbox/*/execroot/* ]] || export PYTHONDONTWRITEBYTECODE=1
-exec "${PYTHON:-/usr/bin/python3}" "$@"
+exec "${PYTHON:-python3}" "$@"
