@@ -1,4 +1,5 @@
 exports_files([
+    ".bazeliskrc",
     ".clang-tidy",
     "README.md",
     "WORKSPACE",

@@ -24,10 +24,10 @@ cc_binary(
     name = "cachalot",
     # Each Debian release has another shared library of utf8proc, and one package
     # is to install on all.
-    linkopts = [
-        "-l:libutf8proc.a",
-        "-Wl,--as-needed",
-    ],
+    linkopts = select({
+        "//tools/build:not_debian": [],
+        "//conditions:default": ["-l:libutf8proc.a"],
+    }) + ["-Wl,--as-needed"],
     visibility = [
         "//tests:__subpackages__",
         "//tools:__subpackages__",

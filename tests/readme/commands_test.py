@@ -43,7 +43,8 @@ STAND_INS = {
 NOT_RUN = [
     ("top", "//tools:demo", "tools/bazel"),
     ("quick-start", "//tools:time_lock", "tools/bazel"),
-    ("installation", "//tools:install", "tools/bazel"),
+    ("installation", "--prefix=/usr/local", "tools/bazel"),
+    ("installation", "cachalot-conda", "tools/bazel"),
     ("installation", "//tools:release", "tools/bazel"),
     ("installation", "build_arm64.sh", "tools/release/build_arm64.sh"),
     ("installation", "docker compose up", "docker"),

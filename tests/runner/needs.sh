@@ -15,10 +15,12 @@ as_root=()
 case "$2" in
   another-user)
     probe=(setpriv --reuid 65534 --regid 65534 --clear-groups true) ;;
+  debian-toolchain)
+    probe=(sh -c 'echo only it builds the package; test -e tools/install/debian/cachalot.deb') ;;
   io-accounting)
     probe=(grep '^syscr: [1-9]' /proc/self/io) ;;
   ipv6)
-    probe=(/usr/bin/python3 -ISc 'from socket import *; socket(AF_INET6).bind(("::1", 0))') ;;
+    probe=(python3 -ISc 'from socket import *; socket(AF_INET6).bind(("::1", 0))') ;;
   network-namespaces)
     probe=(unshare "${as_root[@]}" --net --mount-proc --pid --kill-child sh -c
       'ip link add type veth && ip link add type bridge && ip link set lo up') ;;
@@ -27,7 +29,7 @@ case "$2" in
       'mount -t tmpfs none /tmp && cd /tmp && mkdir a b c &&
        mount -t overlay none -o lowerdir=/,upperdir=a,workdir=b c') ;;
   terminal)
-    probe=(/usr/bin/python3 -ISc 'import os; os.openpty()') ;;
+    probe=(python3 -ISc 'import os; os.openpty()') ;;
   time-namespaces)
     probe=(unshare "${as_root[@]}" --time --monotonic=1 true) ;;
   user-namespaces)

@@ -5,6 +5,7 @@ sh_test(
     size = "small",
     srcs = ["bazel_wrapper_test.sh"],
     data = [
+        "//:.bazeliskrc",
         "//tests/runner:needs",
         "//tools:wrapper",
     ],

@@ -18,7 +18,8 @@ command_that() {
 new_machine() {
   machine="$(mktemp -d "${TEST_TMPDIR}/machine.XXXX")"
   local tool
-  for tool in bash cat cut env getent grep mktemp readlink rm sort; do
+  for tool in bash cat cp cut env find flock getent grep ln mkdir mktemp mv readlink realpath rm \
+      sha256sum sort touch; do
     ln -s "$(command -v "${tool}")" "${machine}/${tool}"
   done
   command_that dpkg-query 'for p in "${@:3}"; do printf "%s:installed " "$p"; done'
@@ -36,9 +37,33 @@ without_package() {
     'for p in "${@:3}"; do [[ $p == '"$1"' ]] || printf "%s:installed " "$p"; done; exit 1'
 }
 
+# bazel_of NAME VERSION
+bazel_of() {
+  command_that "$1" '[[ "$1" == --version ]] && echo "bazel '"$2"'" || echo "${0##*/} ran: $*"'
+}
+
+# Without a compiler or Bazel.
+on_another_distribution() {
+  printf 'ID=ubuntu\nID_LIKE=debian\n' > "${machine}/os-release"
+  settings=(BAZEL_REAL= PATH="${wrapper%/*}:${machine}")
+}
+
+with_own_compiler() {
+  command_that g++ 'exit 0'
+  command_that flatc 'exit 0'
+}
+
+# with_installer NAME
+with_installer() {
+  bazel_of packaged-bazel 7.7.1
+  command_that "$1" '[[ ! -e "$5" && -f "$7" ]] &&
+    mkdir -p "$5"/{bin,share/bazel/install/key} && cp "${0%/*}/packaged-bazel" "$5/bin/bazel-real" &&
+    echo installed && exit "${CONDA_EXIT:-0}"'
+}
+
 # run [NAME=VALUE...] ARGUMENT...: leaves `stdout`, `stderr` and `code`.
 run() {
-  stdout="$("${launcher[@]}" env -i PATH="${machine}" HOME=/nowhere \
+  stdout="$("${launcher[@]}" env -i PATH="${machine}" HOME=/nowhere XDG_CACHE_HOME="${machine}/cache" \
       CACHALOT_OS_RELEASE="${machine}/os-release" \
       BAZEL_REAL="${machine}/real-bazel" "${settings[@]}" \
       "${wrapper}" "$@" 2> "${machine}/stderr")"
@@ -133,7 +158,7 @@ lets_sudo_ask_only_at_a_terminal() {
     expect "exit code of needs.sh" "$?" 77
     return
   }
-  launcher=(/usr/bin/python3 -ISc 'import pty, sys; pty.spawn(sys.argv[1:])')
+  launcher=(python3 -ISc 'import pty, sys; pty.spawn(sys.argv[1:])')
   run build //... < /dev/null
   expect "terminal" "${stdout}" "*libgtest-dev*Password:*bazel ran: build*"
   expect "apt" "$(<"${machine}/apt-log")" "*libgtest-dev"
@@ -153,27 +178,102 @@ only_the_second_stage_needs_linters_clang_and_a_browser() {
 }
 
 names_what_is_missing_on_another_distribution() {
-  printf 'ID=ubuntu\nID_LIKE=debian\n' > "${machine}/os-release"
+  on_another_distribution
   command_that id 'echo 0'
-  without_package libzstd-dev
   command_that g++ '! grep -q zstd.h'
-  settings=(BAZEL_REAL= PATH="${wrapper%/*}:${machine}")
   run run //tools:demo
   expect "exit code" "${code}" 1
-  expect "stderr" "${stderr}" "*no Bazel*PATH*"
-  # Like bazelisk, it calls the wrapper again.
-  command_that bazel "BAZEL_REAL=${machine}/real-bazel exec ${wrapper}"' "$@"'
-  run run //tools:demo
-  expect "stdout" "${stdout}" "bazel ran: run //tools:demo*"
-  expect "stderr" "${stderr}" "*flatc is missing*zstd.h is missing*libzstd-dev"
+  expect "stderr" "${stderr}" "*micromamba*https://*lacks: flatc, zstd.h, Bazel 7"
   expect "lines" "$(wc -l <<< "${stderr}")" 2
+  bazel_of bazel 7.4.1
+  settings+=(CACHALOT_TOOLCHAIN=system)
+  run run //tools:demo
+  expect "stdout" "${stdout}" "bazel ran: * run //tools:demo"
+  expect "stderr" "${stderr}" "*continuing without flatc, zstd.h"
   expect "apt" "$(<"${machine}/apt-log")" ""
+}
+
+prefers_the_own_toolchain_to_conda() {
+  on_another_distribution
+  with_own_compiler
+  with_installer micromamba
+  bazel_of real-bazel 7.7.1
+  # Like Bazelisk, it calls the wrapper again.
+  command_that bazelisk "BAZEL_REAL=${machine}/real-bazel exec ${wrapper}"' "$@"'
+  run run //tools:demo
+  expect "stdout" "${stdout}" "real-bazel ran: *system.bazelrc *bazel7.bazelrc run //tools:demo"
+  expect "stderr" "${stderr}" ""
+  settings+=(CACHALOT_TOOLCHAIN=conda)
+  run run //tools:demo
+  expect "stdout" "${stdout}" "bazel-real ran: *"
+  settings+=(CACHALOT_TOOLCHAIN=nix)
+  run run //tools:demo
+  expect "stderr" "${stderr}" '*"nix"; set it to debian, system or conda'
+}
+
+names_an_unsupported_bazel_and_does_not_run_it() {
+  on_another_distribution
+  with_own_compiler
+  bazel_of bazel 9.0.0
+  run run //tools:demo
+  expect "exit code" "${code}" 1
+  expect "stdout" "${stdout}" ""
+  expect "stderr" "${stderr}" "*${machine}/bazel: it is Bazel 9.0.0, and Cachalot needs 4.2 or 7*"
+  bazel_of bazelisk "$(sed -n 's/^USE_BAZEL_VERSION=//p' .bazeliskrc)"
+  run run //tools:demo
+  expect "stdout" "${stdout}" "bazelisk ran: *bazel7.bazelrc*"
+}
+
+creates_the_conda_environment_once_with_any_installer() {
+  local installer
+  for installer in micromamba mamba conda; do
+    new_machine
+    on_another_distribution
+    with_installer "${installer}"
+    run run //tools:demo
+    expect "stdout" "${stdout}" "bazel-real ran: *=${machine}/cache/cachalot-conda/*/bazelrc * run //tools:demo"
+    rm "${machine}/${installer}"
+    run test //...
+    expect "stdout" "${stdout}" "bazel-real ran: * test * //..."
+    expect "stderr" "${stderr}" ""
+    expect "options" "$(<"${machine}/cache/cachalot-conda/current/bazelrc")" "*CC=${machine}/cache/*/bin/gcc*"
+  done
+}
+
+repeats_a_conda_installation_that_has_failed() {
+  on_another_distribution
+  with_installer micromamba
+  settings+=(CONDA_EXIT=1)
+  run run //tools:demo
+  expect "exit code" "${code}" 1
+  expect "stderr" "${stderr}" "*could not create the environment*"
+  settings+=(CONDA_EXIT=0)
+  run run //tools:demo
+  expect "stdout" "${stdout}" "bazel-real ran: *"
+  settings+=(CACHALOT_CONDA_DIR="${machine}/a b")
+  run run //tools:demo
+  expect "stderr" "${stderr}" "*has a space*CACHALOT_CONDA_DIR*"
+}
+
+uses_conda_on_debian_only_without_root() {
+  without_package libabsl-dev
+  with_installer micromamba
+  command_that id 'echo 0'
+  run run //tools:demo
+  expect "stdout" "${stdout}" "bazel ran: run*"
+  command_that id 'echo 1000'
+  run run //tools:demo
+  expect "stdout" "${stdout}" "bazel-real ran: *"
+  run build -c opt //tools:deb
+  expect "exit code" "${code}" 1
+  expect "stderr" "${stderr}" "*needs more than the conda-forge toolchain*libabsl-dev"
 }
 
 lists_skipped_tests_and_keeps_the_exit_code() {
   mkdir "${machine}/a b"
   echo "SKIPPED //a: why" > "${machine}/a b/test.warnings"
-  command_that real-bazel 'echo "\"file://${0%/*}/a%20b/test.warnings\"" > "${2#*=}"; exit 3'
+  command_that real-bazel '[[ "$1" != --version ]] || exit 0
+    echo "\"file://${0%/*}/a%20b/test.warnings\"" > "${2#*=}"; exit 3'
   run test //...
   expect "exit code" "${code}" 3
   expect "stderr" "${stderr}" "SKIPPED //a: why"
@@ -206,6 +306,11 @@ for behaviour in \
     lets_sudo_ask_only_at_a_terminal \
     only_the_second_stage_needs_linters_clang_and_a_browser \
     names_what_is_missing_on_another_distribution \
+    prefers_the_own_toolchain_to_conda \
+    names_an_unsupported_bazel_and_does_not_run_it \
+    creates_the_conda_environment_once_with_any_installer \
+    repeats_a_conda_installation_that_has_failed \
+    uses_conda_on_debian_only_without_root \
     lists_skipped_tests_and_keeps_the_exit_code \
     fails_when_the_installation_fails \
     finds_a_home_when_there_is_none; do

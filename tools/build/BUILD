@@ -23,6 +23,12 @@ config_setting(
     values = {"compilation_mode": "fastbuild"},
 )
 
+# tools/bazel sets it for a toolchain that is not Debian's.
+config_setting(
+    name = "not_debian",
+    define_values = {"packages": "not_debian"},
+)
+
 config_setting(
     name = "opt",
     values = {"compilation_mode": "opt"},

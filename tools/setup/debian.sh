@@ -14,14 +14,15 @@ missing() {
   done
 }
 
-# install PACKAGE...: or says which command would, and fails.
+# apt_command PACKAGE...
+apt_command() {
+  echo "apt-get update && apt-get install -y --no-install-recommends $*"
+}
+
+# install PACKAGE...: fails if this user cannot install them.
 install() {
-  local command="apt-get update && apt-get install -y --no-install-recommends $*"
   local -a as_root=(env)
-  if ! command -v apt-get >/dev/null; then
-    say "these packages are missing and there is no apt-get: $*"
-    return 1
-  fi
+  command -v apt-get >/dev/null || return 1
   if [[ "$(id -u)" != 0 ]]; then
     # sudo asks at the controlling terminal, even if the streams are redirected.
     if sudo -n true 2>/dev/null; then
@@ -30,9 +31,6 @@ install() {
         say "sudo is needed to install: $*" && sudo true; then
       as_root=(sudo env)
     else
-      say "these packages are missing: $*"
-      say "install them as root:"
-      say "  ${command}"
       return 1
     fi
   fi
@@ -45,8 +43,7 @@ install() {
     say "apt-get update failed; trying with the package lists at hand"
   if ! "${as_root[@]}" apt-get -q -o DPkg::Lock::Timeout=600 \
       install -y --no-install-recommends "$@" >&2; then
-    say "could not install the missing packages; as root, try:"
-    say "  ${command}"
+    say "could not install the missing packages"
     return 1
   fi
 }

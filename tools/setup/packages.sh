@@ -3,14 +3,15 @@
 # The packages that a command line of tools/bazel needs.
 #
 # Each entry is a Debian package, and what shows its equivalent on another
-# distribution: a header, a Python module (NAME.py), a file or a program.
+# distribution: a header, a Python module (NAME.py), a file or a program. The
+# second half is empty if other distributions can do without the package.
 
 # What the programs of //tools are built from.
 program_packages=(
   bazel-bootstrap:
-  bazel-rules-java:/usr/share/bazel/rules/java
-  bazel-rules-proto:/usr/share/bazel/rules/proto
-  bazel-skylib:/usr/share/bazel/tools/skylib
+  bazel-rules-java:
+  bazel-rules-proto:
+  bazel-skylib:
   flatbuffers-compiler:flatc
   g++:g++
   libabsl-dev:absl/base/config.h
@@ -29,7 +30,7 @@ program_packages=(
 )
 
 # What //tools:deb needs besides.
-packaging_packages=(debhelper:dh)
+packaging_packages=(debhelper:)
 
 # What //tools:release needs besides those.
 release_packages=(
@@ -53,7 +54,7 @@ test_packages=(
   curl:curl
   git:git
   golang-go:go
-  iproute2:ip
+  iproute2:
   libbenchmark-dev:benchmark/benchmark.h
   libgmock-dev:gmock/gmock.h
   libgtest-dev:gtest/gtest.h
@@ -148,4 +149,10 @@ needed() {
     *" --config=arm64 "*) printf '%s\n' "${arm64_packages[@]}" ;;
     *" --config=clang "* | *" --config=fuzz "*) printf '%s\n' "${clang_packages[@]}" ;;
   esac
+}
+
+# needs_debian ARGUMENT...: whether it needs more than environment.yml has.
+needs_debian() {
+  local line=" $* "
+  [[ "${line%% -- *} " =~ \ (//tools:(deb|release)|--config[=\ ](arm64|clang|fuzz|second_stage))\  ]]
 }

@@ -54,10 +54,10 @@ sh_test(
 sh_test(
     name = "deb_test",
     srcs = ["deb_test.sh"],
-    data = [
-        "//tests/runner:needs",
-        "//tools:deb",
-    ],
+    data = ["//tests/runner:needs"] + select({
+        "//tools/build:not_debian": [],
+        "//conditions:default": ["//tools:deb"],
+    }),
     tags = [
         "local",
         "uninstrumented",

@@ -96,6 +96,7 @@ copy_machine() {
   [[ -z "${former}" ]] || cp "${former}" copy/tmp/old.deb
 }
 
+tests/runner/needs.sh "every case" debian-toolchain || exit $(($? != 77))
 former="${1:+$(realpath -e "$1")}"
 package="$(realpath tools/install/debian/cachalot.deb)"
 contents="$(dpkg-deb --contents "${package}")"

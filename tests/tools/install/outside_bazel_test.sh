@@ -5,11 +5,11 @@
 #
 #   outside_bazel_test.sh compile   its program, with our public headers
 #   outside_bazel_test.sh run       all of the library too, and runs the program
-#   outside_bazel_test.sh conda     the same with conda-forge's Bazel 7, g++ 14,
-#                                   Abseil and FlatBuffers; needs micromamba
+#   outside_bazel_test.sh conda     the same with the conda-forge toolchain;
+#                                   needs micromamba
 #
 # With $CACHALOT_OUTSIDE_CACHE set (--test_env), compiled objects are kept there
-# between runs, and with $CACHALOT_CONDA the packages.
+# between runs, and with $CACHALOT_CONDA_DIR the packages.
 
 set -euo pipefail
 
@@ -65,33 +65,10 @@ printf 'build --cxxopt=-std=c++20\nbuild --nosandbox_debug\n' > .bazelrc
 [[ -z "${CACHALOT_OUTSIDE_CACHE:-}" ]] ||
   echo "build --disk_cache=${CACHALOT_OUTSIDE_CACHE}" >> .bazelrc
 
-bazel="${tree}/tools/bazel"
-root=("--output_user_root=${TEST_TMPDIR}/bazel")
-if [[ "${what}" == conda ]]; then
-  readonly conda="${CACHALOT_CONDA:-${TEST_TMPDIR}/conda}"
-  create() {
-    [[ -d "$1" ]] || HOME="${TEST_TMPDIR}" micromamba create -q -y -c conda-forge -p "$@"
-  }
-  create "${conda}/bazel" bazel=7
-  create "${conda}/gxx" gxx=14 libabseil flatbuffers libutf8proc openssl xxhash zstd
-  # The package installs its helper programs for its own output root only.
-  bazel="${conda}/bazel/bin/bazel"
-  root=("--output_base=${TEST_TMPDIR}/bazel")
-  export JAVA_HOME="${conda}/bazel/lib/jvm"
-  cat >> .bazelrc <<TEXT
-common --noenable_bzlmod
-# Its Abseil lacks what the headers call without this.
-build --copt=-DNDEBUG
-# The packages may be in /tmp.
-build --noincompatible_sandbox_hermetic_tmp
-build --repo_env=CC=${conda}/gxx/bin/gcc --repo_env=FLATC=${conda}/gxx/bin/flatc
-build --repo_env=CPLUS_INCLUDE_PATH=${conda}/gxx/include
-build --action_env=CPLUS_INCLUDE_PATH=${conda}/gxx/include
-TEXT
-fi
+[[ "${what}" != conda ]] || export CACHALOT_TOOLCHAIN=conda
 
 run_bazel() {
-  HOME="${TEST_TMPDIR}" "${bazel}" "${root[@]}" "$@"
+  HOME="${TEST_TMPDIR}" "${tree}/tools/bazel" --output_user_root="${TEST_TMPDIR}/bazel" "$@"
 }
 trap 'run_bazel shutdown' EXIT
 case "${what}" in
