@@ -19,7 +19,7 @@ new_machine() {
   machine="$(mktemp -d "${TEST_TMPDIR}/machine.XXXX")"
   local tool
   for tool in bash cat cp cut env find flock getent grep ln mkdir mktemp mv readlink realpath rm \
-      sha256sum sort touch; do
+      sed sha256sum sort touch; do
     ln -s "$(command -v "${tool}")" "${machine}/${tool}"
   done
   command_that dpkg-query 'for p in "${@:3}"; do printf "%s:installed " "$p"; done'
@@ -56,8 +56,8 @@ with_own_compiler() {
 # with_installer NAME
 with_installer() {
   bazel_of packaged-bazel 7.7.1
-  command_that "$1" '[[ ! -e "$5" && -f "$7" ]] &&
-    mkdir -p "$5"/{bin,share/bazel/install/key} && cp "${0%/*}/packaged-bazel" "$5/bin/bazel-real" &&
+  command_that "$1" '[[ ! -e "$4" && "$*" == *" conda-forge bazel=7 "* ]] &&
+    mkdir -p "$4"/{bin,share/bazel/install/key} && cp "${0%/*}/packaged-bazel" "$4/bin/bazel-real" &&
     echo installed && exit "${CONDA_EXIT:-0}"'
 }
 
@@ -126,7 +126,7 @@ uses_sudo_that_asks_for_no_password() {
 
 a_program_needs_nothing_that_only_tests_need() {
   without_package golang-go
-  run run -c opt //tools:demo -- --any //tests/flag
+  run run -c opt //tools:demo -k -- --any //tests/flag
   expect "exit code" "${code}" 0
   expect "stdout" "${stdout}" "bazel ran: run -c opt //tools:demo*"
   run build -c opt //tools:deb
@@ -206,6 +206,9 @@ prefers_the_own_toolchain_to_conda() {
   settings+=(CACHALOT_TOOLCHAIN=conda)
   run run //tools:demo
   expect "stdout" "${stdout}" "bazel-real ran: *"
+  settings+=(CACHALOT_TOOLCHAIN=)
+  run run //tools:demo
+  expect "stdout with an environment" "${stdout}" "bazel-real ran: *"
   settings+=(CACHALOT_TOOLCHAIN=nix)
   run run //tools:demo
   expect "stderr" "${stderr}" '*"nix"; set it to debian, system or conda'
@@ -250,6 +253,11 @@ repeats_a_conda_installation_that_has_failed() {
   settings+=(CONDA_EXIT=0)
   run run //tools:demo
   expect "stdout" "${stdout}" "bazel-real ran: *"
+  mv "${machine}"/{cache/cachalot-conda,moved}
+  settings+=(HOME="${machine}" "CACHALOT_CONDA_DIR=~/moved")
+  run --batch test //...
+  expect "stderr" "${stderr}" "*installing * in ${machine}/moved/*lacks: g++*"
+  expect "stdout" "${stdout}" "* --batch test --build_event_json_file=*"
   settings+=(CACHALOT_CONDA_DIR="${machine}/a b")
   run run //tools:demo
   expect "stderr" "${stderr}" "*has a space*CACHALOT_CONDA_DIR*"

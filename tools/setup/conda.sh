@@ -3,7 +3,8 @@
 # Set-up from conda-forge, without root.
 
 conda_dir() {
-  realpath -m "${CACHALOT_CONDA_DIR:-${XDG_CACHE_HOME:-${HOME}/.cache}/cachalot-conda}"
+  local dir="${CACHALOT_CONDA_DIR:-${XDG_CACHE_HOME:-${HOME}/.cache}/cachalot-conda}"
+  realpath -m "${dir/#\~\//${HOME}/}"
 }
 
 # Each version of environment.yml has its own environment. Bazel therefore sees
@@ -12,8 +13,11 @@ conda_prefix() {
   echo "$(conda_dir)/$(sha256sum <"${setup:?}/environment.yml" | cut -c1-12)"
 }
 
+# An environment works only where it was created.
 conda_is_ready() {
-  [[ -e "$(conda_prefix)/.complete" ]]
+  local prefix
+  prefix="$(conda_prefix)"
+  [[ -x "${prefix}/bin/bazel-real" ]] && grep -qsxF "${prefix}" "${prefix}/.complete"
 }
 
 # Prints the installer, or fails. A shell's integration may leave the program
@@ -29,6 +33,7 @@ conda_installer() {
 # Creates the environment, unless another process does so first.
 conda_create() (
   local prefix installer
+  local -a packages
   prefix="$(conda_prefix)"
   installer="$(conda_installer)"
   [[ "${prefix}" != *[[:space:]:\"\'\\\$%#]* ]] ||
@@ -44,14 +49,16 @@ conda_create() (
   ! conda_is_ready || return 0
 
   say "installing the toolchain from conda-forge in ${prefix}, which takes a few minutes"
+  [[ -z "${remedy:-}" ]] || say "to do without it, ${remedy}"
   rm -rf "${prefix}" # what an interrupted attempt has left
-  # The variables replace --yes, which not every version of the installers has.
-  CONDA_ALWAYS_YES=true MAMBA_ALWAYS_YES=true CONDA_PKGS_DIRS="${CONDA_PKGS_DIRS:-${prefix%/*}/pkgs}" \
-    "${installer}" env create --quiet --prefix "${prefix}" --file "${setup}/environment.yml" >&2 </dev/null ||
+  # The installers differ in which other channels `env create` adds.
+  mapfile -t packages < <(sed -n '/^dependencies:/,$ s/^  - //p' "${setup}/environment.yml")
+  CONDA_PKGS_DIRS="${CONDA_PKGS_DIRS:-${prefix%/*}/pkgs}" "${installer}" create --yes \
+    --prefix "${prefix}" --override-channels --channel conda-forge "${packages[@]}" >&2 </dev/null ||
     fail "${installer} could not create the environment; correct the error above and run the command again"
   # Bazel takes its own files for damaged unless they are dated far ahead.
   find "${prefix}/share/bazel/install" -type f -exec touch -d '+20 years' {} +
-  touch "${prefix}/.complete"
+  echo "${prefix}" >"${prefix}/.complete"
 )
 
 # Prints the options with which Bazel builds and tests in the environment.

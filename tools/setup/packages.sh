@@ -115,11 +115,12 @@ needs_programs_only() {
       --) break ;;
       //tools:demo | //tools:cachalot | //tools:time_lock | //tools:simulate | \
         //tools:bench | //tools:explore | //tools:install | //tools:deb | \
-        //tools:release | //tools/release:cachalot)
+        //tools:release | //tools/release:cachalot | //:cachalot)
         targets=$((targets + 1)) ;;
       clean | help | info | shutdown | version) return 0 ;;
-      --output_base=* | --max_idle_secs=* | --config=arm64 | --repo_env=* | --symlink_prefix=*) ;;
-      build | run | -c | --compilation_mode=* | -j | --jobs=*) ;;
+      --config=arm64) ;;
+      --config*) return 1 ;;
+      build | run | -*) ;;
       opt | dbg | fastbuild | [0-9]*) ;;  # what -c and -j say
       *) return 1 ;;
     esac
@@ -154,5 +155,5 @@ needed() {
 # needs_debian ARGUMENT...: whether it needs more than environment.yml has.
 needs_debian() {
   local line=" $* "
-  [[ "${line%% -- *} " =~ \ (//tools:(deb|release)|--config[=\ ](arm64|clang|fuzz|second_stage))\  ]]
+  [[ "${line%% -- *} " =~ \ (/*tools:(deb|release)|--config[=\ ](arm64|clang|fuzz|second_stage))\  ]]
 }

@@ -19,7 +19,7 @@ is_present() {
 system_lacks() {
   local entry
   # Without a compiler, nothing is known of the headers.
-  is_present g++ || set -- g++:g++
+  is_present g++ || set -- "g++:${CC:-g++}"
   for entry in "$@"; do
     is_present "${entry#*:}" || echo "${entry#*:}"
   done
@@ -29,7 +29,7 @@ system_lacks() {
 # Debian's. This starts no server, and writes nothing to the checkout.
 bazel_version() {
   local said
-  said="$(CACHALOT_BAZEL_LAUNCHED=1 "$1" --version 2>/dev/null </dev/null)" || return
+  said="$(CACHALOT_BAZEL_LAUNCHED=1 "$1" --version </dev/null)" || return
   [[ ! "${said}" =~ bazel\ ([0-9]+\.[0-9.]+) ]] || echo "${BASH_REMATCH[1]}"
 }
 
