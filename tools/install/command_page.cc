@@ -159,12 +159,14 @@ void AddPageFlags(CLI::App& app, absl::string_view program,
                           throw CLI::CallForVersion(
                               ToManPage(app, program, release), 0);
                         })
+      ->trigger_on_parse()
       ->group("");
   app.add_flag_callback("--bash-completion",
                         [&app, program = std::string(program)] {
                           throw CLI::CallForVersion(
                               ToBashCompletion(app, program), 0);
                         })
+      ->trigger_on_parse()
       ->group("");
 }
 
