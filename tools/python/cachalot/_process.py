@@ -61,7 +61,9 @@ class Life:
         _process.add(self)
 
     def __del__(self) -> None:
-        self.pass_log_on()
+        # The exit closes every member. After that, gevent's locks may no longer work.
+        if self.handle is not None:
+            self.pass_log_on()
 
     def pass_log_on(self) -> None:
         records: List[Tuple[int, str, str]] = []
