@@ -1,5 +1,6 @@
 """The adapter of the commands: a lock is a job of `cachalot run`. Its argument is the program."""
 
+import ctypes
 import json
 import os
 import select
@@ -16,6 +17,7 @@ JOB = """trap 'echo stop' TERM; echo "$CACHALOT_TOKEN $$"; read -r _ || read -r 
 DIES_WITH_US = ["setpriv", "--pdeathsig=KILL"]
 OUTCOMES = {1: "held", 3: "not-held", 5: "unknown", 76: "not-held"}
 OUTCOMES[128 + signal.SIGTERM] = "cancelled"
+SYS_PIDFD_OPEN = 434
 
 
 class Failure(Exception):
@@ -38,6 +40,14 @@ def ask(*words):
     return json.loads(finish(start(*words, "--json")))
 
 
+def pidfd_open(pid):
+    """os.pidfd_open(), which a Python that was built for old kernels lacks."""
+    descriptor = ctypes.CDLL(None, use_errno=True).syscall(SYS_PIDFD_OPEN, pid, 0)
+    if descriptor < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    return descriptor
+
+
 class Job:
     def __init__(self, key, words, launcher=()):
         self.key = key
@@ -48,7 +58,7 @@ class Job:
         if not line:
             finish(self.process, outcomes)
         self.token, pid = line.split()
-        self.end = os.pidfd_open(int(pid))
+        self.end = pidfd_open(int(pid))
 
     def works(self):
         return not select.select([self.end], [], [], 0)[0]
