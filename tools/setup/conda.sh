@@ -70,6 +70,9 @@ conda_bazelrc() {
   echo "common --repo_env=CC=${prefix}/bin/gcc --repo_env=FLATC=${prefix}/bin/flatc"
   echo "common --repo_env=PATH=${path}"
   echo "build --action_env=PATH=${path} --host_action_env=PATH=${path}"
+  # Its libstdc++ is configured for an old glibc. Without these, a timed wait
+  # lasts longer when the wall clock is set back.
+  echo "build --copt=-D_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1 --copt=-D_GLIBCXX_USE_PTHREAD_MUTEX_CLOCKLOCK=1"
   echo "build --test_env=TZDIR=${prefix}/share/zoneinfo"
   # For the tests that call tools/bazel.
   echo "build --test_env=CACHALOT_TOOLCHAIN=conda --test_env=CACHALOT_CONDA_DIR=${prefix%/*}"
