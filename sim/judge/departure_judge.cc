@@ -124,7 +124,10 @@ bool DepartureJudge::TakesQuorumAlong(const JudgedStep& step) const {
   absl::btree_set<NodeId> able = FindAble(step.world, step.cluster);
   const std::vector<Configuration> known = {
       step.evidence.clusters.at(step.cluster).configurations.last()};
-  if (!CanCommit(able, known)) return false;
+  // A change of voters that is not committed may have ended the quorum already.
+  if (!CanCommit(able, known) ||
+      !MayGoOn(step.evidence, step.world, step.cluster))
+    return false;
   able.erase(step.process.node);
   if (CanCommit(able, FindKnownVoters(step.evidence, step.world, step.cluster)))
     return false;
