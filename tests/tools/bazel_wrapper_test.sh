@@ -287,6 +287,24 @@ lists_skipped_tests_and_keeps_the_exit_code() {
   expect "stderr" "${stderr}" "SKIPPED //a: why"
 }
 
+passes_a_signal_on_to_the_tests() {
+  mkfifo "${machine}/silence"
+  command_that real-bazel '[[ "$1" != --version ]] || exit 0
+    trap "exit 8" TERM; kill -TERM "${PPID}"; read -rt 20 <> "${0%/*}/silence"'
+  run test //...
+  expect "exit code" "${code}" 8
+}
+
+builds_a_package_only_with_debians_toolchain() {
+  on_another_distribution
+  with_own_compiler
+  bazel_of bazel 7.4.1
+  settings+=(CACHALOT_TOOLCHAIN=system)
+  run build //tools:deb
+  expect "stdout" "${stdout}" ""
+  expect "stderr" "${stderr}" "*run it on Debian*"
+}
+
 fails_when_the_installation_fails() {
   without_package libgtest-dev
   command_that id 'echo 0'
@@ -320,6 +338,8 @@ for behaviour in \
     repeats_a_conda_installation_that_has_failed \
     uses_conda_on_debian_only_without_root \
     lists_skipped_tests_and_keeps_the_exit_code \
+    passes_a_signal_on_to_the_tests \
+    builds_a_package_only_with_debians_toolchain \
     fails_when_the_installation_fails \
     finds_a_home_when_there_is_none; do
   new_machine

@@ -135,7 +135,7 @@ needed() {
   printf '%s\n' "${program_packages[@]}"
   if ! needs_programs_only "$@"; then
     printf '%s\n' "${packaging_packages[@]}" "${test_packages[@]}"
-  elif [[ "${line}" == *" //tools:deb "* || "${line}" == *" //tools:release "* ]]; then
+  elif builds_package "$@"; then
     printf '%s\n' "${packaging_packages[@]}"
   fi
   case "${line}" in
@@ -155,5 +155,10 @@ needed() {
 # needs_debian ARGUMENT...: whether it needs more than environment.yml has.
 needs_debian() {
   local line=" $* "
-  [[ "${line%% -- *} " =~ \ (/*tools:(deb|release)|--config[=\ ](arm64|clang|fuzz|second_stage))\  ]]
+  builds_package "$@" || [[ "${line%% -- *} " =~ \ --config[=\ ](arm64|clang|fuzz|second_stage)\  ]]
+}
+
+builds_package() {
+  local line=" $* "
+  [[ "${line%% -- *} " =~ \ /*tools:(deb|release)\  ]]
 }
