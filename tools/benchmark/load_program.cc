@@ -22,9 +22,10 @@ constexpr char kDebianGoPath[] = "/usr/share/gocode";
 LoadProgram LoadProgram::InPython() {
   // The default is the Python for which Debian installs redis-py.
   const char* const python = std::getenv("PYTHON");
-  return LoadProgram({kEnvProgram, "PYTHONPATH=tools/python",
-                      python != nullptr ? python : "/usr/bin/python3", "-B",
-                      "tools/benchmark/load/pairs.py"});
+  return LoadProgram(
+      {kEnvProgram, "PYTHONPATH=tools/python",
+       python != nullptr && *python != '\0' ? python : "/usr/bin/python3", "-B",
+       "tools/benchmark/load/pairs.py"});
 }
 
 absl::StatusOr<LoadProgram> LoadProgram::InGo(const AgentCluster& cluster,
