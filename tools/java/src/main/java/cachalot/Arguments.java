@@ -18,10 +18,12 @@ final class Arguments {
 
   static String text(String name, String text, int least, int most) {
     byte[] bytes = Objects.requireNonNull(text, name).getBytes(StandardCharsets.UTF_8);
-    require(bytes.length >= least && bytes.length <= most,
-        name + " must have " + least + " to " + most + " bytes");
-    require(new String(bytes, StandardCharsets.UTF_8).equals(text),
-        name + " has an unpaired surrogate");
+    if (bytes.length < least || bytes.length > most) {
+      throw new IllegalArgumentException(name + " must have " + least + " to " + most + " bytes");
+    }
+    if (!new String(bytes, StandardCharsets.UTF_8).equals(text)) {
+      throw new IllegalArgumentException(name + " has an unpaired surrogate");
+    }
     return text;
   }
 

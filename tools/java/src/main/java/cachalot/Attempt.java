@@ -30,7 +30,8 @@ final class Attempt {
     for (HeldLock held : options.heldLocks()) {
       Arguments.require(held.client == client, "holding names a lock of another client");
     }
-    List<Lease> holding = options.heldLocks().stream().map(held -> held.lease).toList();
+    List<Lease> holding = options.heldLocks().isEmpty()
+        ? List.of() : options.heldLocks().stream().map(held -> held.lease).toList();
     this.client = client;
     lock = new HeldLock(client, terms);
     request = (core, holder) -> core.acquire(terms, wait, holding, holder)::cancel;

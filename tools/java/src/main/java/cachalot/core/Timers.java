@@ -11,6 +11,7 @@ final class Timers {
     private final long serial = created++;
     private final Runnable action;
     private long at;
+    private boolean isPending;
 
     private Timer(Runnable action) {
       this.action = action;
@@ -20,10 +21,14 @@ final class Timers {
       cancel();
       at = time;
       pending.add(this);
+      isPending = true;
     }
 
     void cancel() {
-      pending.remove(this);
+      if (isPending) {
+        pending.remove(this);
+        isPending = false;
+      }
     }
 
     @Override

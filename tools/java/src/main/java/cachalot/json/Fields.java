@@ -1,12 +1,13 @@
 package cachalot.json;
 
-import java.util.LinkedHashMap;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 
 /** A JSON object. A field that is absent, or has another type, reads as empty, zero or false. */
 public final class Fields {
-  final Map<String, Object> values = new LinkedHashMap<>();
+  /** Names and values in turn. Objects have few fields, so a search is cheaper than a map. */
+  private Object[] entries = new Object[8];
+  private int size;
 
   public static Fields of(String name, Object value) {
     return new Fields().with(name, value);
@@ -15,13 +16,21 @@ public final class Fields {
   /** Sets a field, unless the value is null. */
   public Fields with(String name, Object value) {
     if (value != null) {
-      values.put(name, value);
+      int index = indexOf(name);
+      if (2 * index == entries.length) {
+        entries = Arrays.copyOf(entries, 3 * entries.length);
+      }
+      entries[2 * index] = name;
+      entries[2 * index + 1] = value;
+      size = Math.max(size, index + 1);
     }
     return this;
   }
 
   public Fields with(Fields others) {
-    values.putAll(others.values);
+    for (int i = 0; i < others.size; i++) {
+      with(others.nameAt(i), others.valueAt(i));
+    }
     return this;
   }
 
@@ -34,29 +43,29 @@ public final class Fields {
   public Fields only(String... names) {
     Fields copy = new Fields();
     for (String name : names) {
-      copy.with(name, values.get(name));
+      copy.with(name, get(name));
     }
     return copy;
   }
 
   public boolean has(String name) {
-    return values.get(name) != null;
+    return get(name) != null;
   }
 
   public String text(String name) {
-    return values.get(name) instanceof String text ? text : "";
+    return get(name) instanceof String text ? text : "";
   }
 
   public Number number(String name) {
-    return values.get(name) instanceof Number number ? number : 0;
+    return get(name) instanceof Number number ? number : 0;
   }
 
   public boolean flag(String name) {
-    return Boolean.TRUE.equals(values.get(name));
+    return Boolean.TRUE.equals(get(name));
   }
 
   public Fields object(String name) {
-    return values.get(name) instanceof Fields object ? object : new Fields();
+    return get(name) instanceof Fields object ? object : new Fields();
   }
 
   public List<Fields> objects(String name) {
@@ -68,9 +77,35 @@ public final class Fields {
   }
 
   private <T> List<T> list(String name, Class<T> type) {
-    return values.get(name) instanceof List<?> list
+    return get(name) instanceof List<?> list
         ? list.stream().filter(type::isInstance).map(type::cast).toList()
         : List.of();
+  }
+
+  int size() {
+    return size;
+  }
+
+  String nameAt(int index) {
+    return (String) entries[2 * index];
+  }
+
+  Object valueAt(int index) {
+    return entries[2 * index + 1];
+  }
+
+  private Object get(String name) {
+    int index = indexOf(name);
+    return index < size ? valueAt(index) : null;
+  }
+
+  /** Returns the size if there is no such field. */
+  private int indexOf(String name) {
+    int index = 0;
+    while (index < size && !name.equals(entries[2 * index])) {
+      index++;
+    }
+    return index;
   }
 
   @Override

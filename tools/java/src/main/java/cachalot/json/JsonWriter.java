@@ -1,7 +1,6 @@
 package cachalot.json;
 
 import java.util.List;
-import java.util.Map;
 
 /** Writes {@link Fields}, lists, strings, numbers and booleans. */
 public final class JsonWriter {
@@ -13,9 +12,9 @@ public final class JsonWriter {
     } else if (value instanceof Fields object) {
       String separator = "";
       out.append('{');
-      for (Map.Entry<String, Object> field : object.values.entrySet()) {
-        writeString(field.getKey(), out.append(separator));
-        write(field.getValue(), out.append(':'));
+      for (int i = 0; i < object.size(); i++) {
+        writeString(object.nameAt(i), out.append(separator));
+        write(object.valueAt(i), out.append(':'));
         separator = ",";
       }
       out.append('}');
