@@ -14,11 +14,18 @@ constexpr size_t kTasksPerTurnMax = 128;
 
 }  // namespace
 
+// A task may lead to the queue's end while its Post() still wakes the loop.
+TaskQueue::~TaskQueue() { const std::lock_guard lock(waking_); }
+
 bool TaskQueue::Post(Task task, bool may_be_asleep) {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (is_stopped_) return false;
   tasks_.push_back(std::move(task));
-  if (std::exchange(is_asleep_, false) && may_be_asleep) loop_->Wake();
+  if (!std::exchange(is_asleep_, false) || !may_be_asleep) return true;
+  const std::shared_lock waking(waking_);
+  // The woken thread may preempt this one, and needs the mutex at once.
+  lock.unlock();
+  loop_->Wake();
   return true;
 }
 

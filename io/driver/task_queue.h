@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <mutex>
+#include <shared_mutex>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -18,6 +19,7 @@ class TaskQueue {
 
   // `loop` is not owned and outlives the queue.
   explicit TaskQueue(EventLoop* loop) : loop_(loop) {}
+  ~TaskQueue();
 
   // Any thread. False, and `task` never runs, once the queue has stopped.
   bool Post(Task task, bool may_be_asleep = true);
@@ -34,6 +36,7 @@ class TaskQueue {
  private:
   EventLoop* const loop_;
   std::vector<Task> running_;  // kept for its memory
+  std::shared_mutex waking_;   // shared by the calls that are waking the loop
 
   // Guards what follows. Debian's absl::Mutex looks for deadlocks at each use.
   std::mutex mutex_;

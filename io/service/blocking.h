@@ -7,8 +7,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "absl/synchronization/notification.h"
 #include "engine/types/ids.h"
+#include "io/service/completion.h"
 #include "io/service/lock_service.h"
 #include "io/service/status_codes.h"
 
@@ -63,12 +63,12 @@ Result RunBlocking(const std::shared_ptr<LockService>& service, Start start) {
         "deadlock: use the asynchronous form");
   }
   std::optional<Result> result;
-  absl::Notification is_done;
-  start([&result, &is_done](Result value) {
+  Completion completion;
+  start([&result, &completion](Result value) {
     result = std::move(value);
-    is_done.Notify();
+    completion.Complete();
   });
-  is_done.WaitForNotification();
+  completion.Wait();
   return *std::move(result);
 }
 
