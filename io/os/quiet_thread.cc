@@ -12,15 +12,24 @@
 
 namespace cachalot {
 
-absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run) {
+QuietScope::QuietScope() {
   sigset_t quiet;
-  sigset_t before;
   sigfillset(&quiet);
   for (const int fault :
        {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGPROF, SIGSEGV, SIGSYS, SIGTRAP}) {
     sigdelset(&quiet, fault);
   }
-  pthread_sigmask(SIG_SETMASK, &quiet, &before);
+  pthread_sigmask(SIG_SETMASK, &quiet, &signals_);
+  pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancellation_);
+}
+
+QuietScope::~QuietScope() {
+  pthread_setcancelstate(cancellation_, nullptr);
+  pthread_sigmask(SIG_SETMASK, &signals_, nullptr);
+}
+
+absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run) {
+  const QuietScope quiet;
   absl::StatusOr<std::thread> thread;
   try {
     thread = std::thread(std::move(run));
@@ -28,7 +37,6 @@ absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run) {
     thread = absl::ResourceExhaustedError(
         absl::StrCat("cannot start a thread: ", error.what()));
   }
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
   return thread;
 }
 

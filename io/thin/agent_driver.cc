@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <mutex>
 #include <thread>
 #include <utility>
 #include <variant>
@@ -19,6 +20,7 @@
 #include "io/os/quiet_thread.h"
 #include "io/os/socket.h"
 #include "io/thin/holder_session.h"
+#include "io/thin/shared_loop.h"
 
 namespace cachalot {
 
@@ -28,15 +30,18 @@ namespace {
 constexpr absl::Duration kFirstConnectTimeout = absl::Seconds(2);
 // How long a read of the agent's own state may block the driver's thread.
 constexpr absl::Duration kLocalReadTimeout = absl::Milliseconds(500);
+// How long a caller may borrow the loop, which delays its signals.
+constexpr absl::Duration kBorrowMax = absl::Milliseconds(10);
 
 class AgentDriver final : public EngineDriver, private HolderSession::Listener {
  public:
   AgentDriver(NodeOptions options, std::shared_ptr<Logger> log,
-              std::unique_ptr<EventLoop> loop)
+              std::unique_ptr<SharedLoop> loop)
       : options_(std::move(options)),
         log_(std::move(log)),
-        loop_(std::move(loop)),
-        tasks_(loop_.get()) {}
+        shared_loop_(std::move(loop)),
+        loop_(shared_loop_->loop()),
+        tasks_(loop_) {}
   ~AgentDriver() override { Stop(); }
 
   // Errors: those of CreateAgentDriver().
@@ -45,7 +50,8 @@ class AgentDriver final : public EngineDriver, private HolderSession::Listener {
   void SetDelegate(Delegate* delegate) override { delegate_ = delegate; }
   absl::Status Start() override;
   void Stop() override;
-  bool Post(Task task) override { return tasks_.Post(std::move(task)); }
+  bool Post(Task task) override;
+  void Begin(const BlockingCall& call) override;
   bool IsOnThread() const override {
     return thread_id_.load() == std::this_thread::get_id();
   }
@@ -64,14 +70,16 @@ class AgentDriver final : public EngineDriver, private HolderSession::Listener {
     return {.outcome = Outcome::kRefused,
             .text = "a client has no state to back up"};
   }
-  EventLoop* loop() override { return loop_.get(); }
+  EventLoop* loop() override { return loop_; }
   Logger* log() const override { return log_.get(); }
 
  private:
   void Run();
+  void RunBorrowed(const BlockingCall& call);
   void TakeTurn();
   absl::Duration TimeToWait();
   void AnnounceStanding();
+  bool HasReadyAgent() const;
   absl::StatusOr<LocalReply> CallNow(RequestBody request);
 
   void OnAnswer(RequestId request, Answer&& answer) override {
@@ -86,13 +94,17 @@ class AgentDriver final : public EngineDriver, private HolderSession::Listener {
   const NodeOptions options_;
   const std::shared_ptr<Logger> log_;  // may be null
   const ForkGuard fork_guard_;
-  const std::unique_ptr<EventLoop> loop_;
+  const std::unique_ptr<SharedLoop> shared_loop_;
+  EventLoop* const loop_;
   TaskQueue tasks_;
   Delegate* delegate_ = nullptr;
   std::thread thread_;
   std::atomic<std::thread::id> thread_id_{};
+  // The thread that has borrowed the loop, while it posts its call.
+  std::atomic<std::thread::id> borrower_{};
 
-  // Of the driver's thread.
+  // Of the thread that has the loop.
+  std::vector<Task> borrowers_tasks_;
   std::unique_ptr<HolderSession> session_;
   std::vector<Event> learnt_;
   std::vector<Event> stepping_;
@@ -105,8 +117,7 @@ absl::Status AgentDriver::Connect(Agents agents) {
   if (getentropy(&holder.secret, sizeof holder.secret) != 0) {
     return SystemError("getentropy", errno);
   }
-  auto session =
-      HolderSession::Create(std::move(agents), holder, this, loop_.get());
+  auto session = HolderSession::Create(std::move(agents), holder, this, loop_);
   if (!session.ok()) return session.status();
   session_ = *std::move(session);
   absl::Status status = session_->Connect(kFirstConnectTimeout);
@@ -130,13 +141,52 @@ void AgentDriver::Stop() {
   thread_.join();
 }
 
+bool AgentDriver::Post(Task task) {
+  if (borrower_.load() != std::this_thread::get_id())
+    return tasks_.Post(std::move(task));
+  borrowers_tasks_.push_back(std::move(task));
+  return true;
+}
+
+void AgentDriver::Begin(const BlockingCall& call) {
+  const auto is_idle = [&] {
+    return is_ready_ && call.is_alone() && tasks_.MaySleep();
+  };
+  if (!shared_loop_->Borrow(is_idle, [&] { RunBorrowed(call); })) call.post();
+}
+
+// Other tasks, and a change of the standing, may call the application. They
+// therefore go to the driver's thread.
+void AgentDriver::RunBorrowed(const BlockingCall& call) {
+  borrower_.store(std::this_thread::get_id());
+  call.post();
+  borrower_.store({});
+  for (Task& task : borrowers_tasks_) task();
+  borrowers_tasks_.clear();
+  const FastInstant end = ReadClock().fast + kBorrowMax;
+  while (true) {
+    TakeTurn();
+    if (!HasReadyAgent()) return loop_->Wake();
+    if (call.is_answered() || !tasks_.MaySleep()) break;
+    const absl::Duration left = end - ReadClock().fast;
+    if (left <= absl::ZeroDuration()) break;
+    loop_->Wait(std::min(TimeToWait(), left));
+  }
+  loop_->WakeAfter(TimeToWait());
+}
+
 void AgentDriver::Run() {
+  std::unique_lock ownership = shared_loop_->Own();
   thread_id_.store(std::this_thread::get_id());
   // Each grant has its own promise, so no session limits it.
   delegate_->OnSession({.belief_end = FastInstant::Never()});
   AnnounceStanding();
   for (bool is_running = true; is_running;) {
-    loop_->Wait(TimeToWait());
+    if (const absl::Duration wait = TimeToWait(); wait > absl::ZeroDuration()) {
+      loop_->WakeAfter(wait);
+      shared_loop_->Sleep(ownership);
+    }
+    loop_->Wait(absl::ZeroDuration());
     is_running = tasks_.Run(fork_guard_);
     TakeTurn();
     if (fork_guard_.IsForked()) return;
@@ -180,12 +230,18 @@ void AgentDriver::TakeTurn() {
   stepping_.clear();
   session_->Write(now.fast);
   if (fork_guard_.IsForked()) return;
-  AnnounceStanding();
+  if (IsOnThread()) AnnounceStanding();
   if (is_leaving_ && holder.is_idle()) {
     is_leaving_ = false;
     delegate_->OnLeft();
   }
   delegate_->OnTurnEnded(now);
+}
+
+bool AgentDriver::HasReadyAgent() const {
+  const AgentChooser::Link* const link = session_->holder().chooser().active();
+  return link != nullptr && link->greeting.has_value() &&
+         link->greeting->is_ready();
 }
 
 void AgentDriver::AnnounceStanding() {
@@ -227,7 +283,7 @@ AgentStatus AgentDriver::Status() {
 
 absl::StatusOr<std::unique_ptr<EngineDriver>> CreateAgentDriver(
     Agents agents, NodeOptions options, std::shared_ptr<Logger> log) {
-  absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
+  absl::StatusOr<std::unique_ptr<SharedLoop>> loop = SharedLoop::Create();
   if (!loop.ok()) return loop.status();
   auto driver = std::make_unique<AgentDriver>(std::move(options),
                                               std::move(log), *std::move(loop));

@@ -1,0 +1,51 @@
+#include "io/thin/shared_loop.h"
+
+#include <sys/epoll.h>
+
+#include <cerrno>
+#include <optional>
+#include <utility>
+
+#include "engine/base/check.h"
+#include "io/os/quiet_thread.h"
+
+namespace cachalot {
+
+absl::StatusOr<std::unique_ptr<SharedLoop>> SharedLoop::Create() {
+  absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
+  if (!loop.ok()) return loop.status();
+  std::unique_ptr<SharedLoop> shared(new SharedLoop);
+  shared->loop_ = *std::move(loop);
+  shared->epoll_ = FileDescriptor(epoll_create1(EPOLL_CLOEXEC));
+  if (!shared->epoll_.is_open()) return SystemError("epoll_create1", errno);
+  if (!shared->Watch(EPOLL_CTL_ADD, EPOLLIN))
+    return SystemError("epoll_ctl", errno);
+  return shared;
+}
+
+bool SharedLoop::Watch(int operation, uint32_t events) {
+  epoll_event event = {.events = events, .data = {}};
+  return epoll_ctl(epoll_.get(), operation, loop_->fd(), &event) == 0;
+}
+
+void SharedLoop::Sleep(std::unique_lock<std::mutex>& ownership) {
+  ownership.unlock();
+  epoll_event event = {};
+  epoll_wait(epoll_.get(), &event, 1, -1);
+  ownership.lock();
+}
+
+bool SharedLoop::Borrow(absl::FunctionRef<bool()> is_wanted,
+                        absl::FunctionRef<void()> use) {
+  std::optional<QuietScope> quiet;  // outlives the lock
+  const std::unique_lock lock(mutex_, std::try_to_lock);
+  if (!lock.owns_lock() || !is_wanted()) return false;
+  // As on the loop's own thread, no handler or exception interrupts a turn.
+  quiet.emplace();
+  CHECK(Watch(EPOLL_CTL_MOD, 0));
+  [use]() noexcept { use(); }();
+  CHECK(Watch(EPOLL_CTL_MOD, EPOLLIN));
+  return true;
+}
+
+}  // namespace cachalot
