@@ -45,21 +45,24 @@ class AttachedLocksTest : public CustodianTest {
     request.shared.Make() = std::move(renewal);
     Send(kOwn, std::move(request));
   }
-  void Report(SharedReport report) {
+  static Answer Renewed(SharedReport report) {
     Answer answer = {.outcome = Outcome::kOk};
     answer.shared.Make() = std::move(report);
-    Reply(std::move(answer));
+    return answer;
   }
-  void Reply(Answer answer) {
-    const RequestId request = submitted().at(submitted().size() - 1).request;
-    submitted().pop_back();
-    custodian_.OnAnswer(now_, request, std::move(answer));
+  void Report(SharedReport report) { Reply(Renewed(std::move(report))); }
+  void RevokeLock() {
+    custodian_.OnNotice(now_, {.token = kLock,
+                               .belief = Belief::kSuspect,
+                               .reason = LossReason::kRevoked,
+                               .anchor = kAnchor});
     Pass();
   }
-  template <typename Body>
-  const Body& Last() {
-    return std::get<Body>(submitted().at(submitted().size() - 1).body);
+  void DetachLock() {
+    RenewShared({.detach = {kLock}});
+    Report({.is_renewed = true});
   }
+  const Custody& lock() const { return *custodian_.FindGrant(kLock); }
   uint64_t Write() {
     return Send(kOther,
                 {.operation = kSetValue, .lock = {"key"}, .token = kLock});
@@ -213,6 +216,217 @@ TEST_F(AttachedLocksTest, ALatePageDoesNotBringBackWhatHasLeft) {
       now_, {.token = other, .reason = LossReason::kMoved, .anchor = kAnchor});
   Reply({.outcome = Outcome::kOk, .locks = {{"key", kLock}, {"other", other}}});
   EXPECT_EQ(custodian_.grant_count(), 0);
+}
+
+TEST_F(AttachedLocksTest, AMovedLeaseIsReadOnePageAtATime) {
+  TakeOver();
+  RenewShared({});
+  Report({.is_renewed = true, .size = 2});
+  EXPECT_EQ(submitted().size(), 1);
+  Reply({.outcome = Outcome::kOk, .locks = {{"key", kLock}}, .more = true});
+  Complete(Outcome::kUnavailable);
+  RenewShared({});
+  Report({.is_renewed = true, .size = 2});
+  EXPECT_EQ(Last<ListLocksRequest>().after_token, kLock);
+}
+
+TEST_F(AttachedLocksTest, APageOfAnEarlierCustodyIsIgnored) {
+  for (const bool has_returned : {false, true}) {
+    Start({});
+    TakeOver();
+    Notify(Belief::kLost, LossReason::kMoved);
+    if (has_returned) TakeOver();
+    ReplyAt(0, {.outcome = Outcome::kOk, .locks = {{"key", kLock}}});
+    EXPECT_EQ(custodian_.grant_count(), 0);
+  }
+}
+
+TEST_F(AttachedLocksTest, LateNewsOfALeaseDoesNotTakeALockFromTheNode) {
+  Hold();
+  TakeOver();
+  Reply({.outcome = Outcome::kOk, .locks = {{"key", kLock}}});
+  DepartAfter(absl::ZeroDuration());
+  EXPECT_TRUE(lock().is_at_node());
+}
+
+TEST_F(AttachedLocksTest, ALockThatIsListedDuringALeaveIsRevoked) {
+  TakeOver();
+  custodian_.BeginLeave(now_, {});
+  Reply({.outcome = Outcome::kOk, .locks = {{"key", kLock}}});
+  EXPECT_EQ(lock().revocation, LossReason::kLeft);
+}
+
+TEST_F(AttachedLocksTest, EachRenewalExtendsTheLocks) {
+  Share();
+  for (int i = 0; i < 3; ++i) {
+    Pass(kLease / 2);
+    RenewShared({});
+    Report({.is_renewed = true, .size = 1});
+  }
+  DetachLock();
+  ASSERT_EQ(custodian_.grant_count(), 1);
+  EXPECT_EQ(lock().confirmed_at, now_.fast);
+}
+
+TEST_F(AttachedLocksTest, TheReportOfAnOvertakenRenewalIsIgnored) {
+  Share();
+  RenewShared({.attach = {kLock}});
+  DetachLock();
+  Report({.is_renewed = true, .size = 1});
+  EXPECT_FALSE(lock().is_attached());
+}
+
+TEST_F(AttachedLocksTest, AReportAfterItsLeasePromisesNothing) {
+  Share();
+  RenewShared({});
+  Pass(kLease);
+  Report({.is_renewed = true});
+  EXPECT_EQ(replies_.at(last_id_).belief, absl::ZeroDuration());
+}
+
+TEST_F(AttachedLocksTest, TheHolderLearnsWhichLocksAreMissingAndWhy) {
+  Share();
+  const FencingToken revoked(8);
+  RenewShared({.attach = {kLock, revoked, FencingToken(9)}});
+  EXPECT_EQ(Last<RenewRequest>().shared->attach.size(), 3);
+  Report({.is_renewed = true, .missing = {{kLock}, {revoked, "it hangs"}}});
+  const std::vector<LeaseReport>& missing = replies_.at(last_id_).leases;
+  EXPECT_EQ(missing.at(0).outcome, Outcome::kUnavailable);
+  EXPECT_EQ(missing.at(1).token, revoked);
+  EXPECT_EQ(missing.at(1).loss_text, "it hangs");
+  EXPECT_FALSE(lock().is_attached());
+  EXPECT_FALSE(lock().is_revoked());
+}
+
+TEST_F(AttachedLocksTest, ALockOfAnotherConnectionIsNotAttached) {
+  Share();
+  Ask(kOther, "other");
+  Grant();
+  RenewShared({.attach = {token_}});
+  EXPECT_TRUE(Last<RenewRequest>().shared->attach.empty());
+}
+
+TEST_F(AttachedLocksTest, ALockThatIsRevokedOrTakenBackMeanwhileStaysOff) {
+  for (const bool is_revoked : {false, true}) {
+    Start({});
+    grants_ = 0;
+    Share();
+    RenewShared({.attach = {kLock}});
+    if (is_revoked) {
+      RevokeLock();
+    } else {
+      Write();
+      Reply(Held(kLock));
+    }
+    ReplyAt(0, Renewed({.is_renewed = true}));
+    EXPECT_FALSE(lock().is_attached());
+  }
+}
+
+TEST_F(AttachedLocksTest, LocksFollowTheirAnchorOverSeveralTurns) {
+  Start({.grants_per_turn = 1});
+  Share();
+  RenewShared({});
+  Pass(absl::Seconds(1));
+  Notify(Belief::kLost, LossReason::kMoved);
+  EXPECT_EQ(custodian_.grant_count(), 0);
+  EXPECT_EQ(custodian_.NextDeadline().fast, now_.fast);
+  Report({.is_renewed = true});
+  EXPECT_EQ(OutcomeOf(last_id_), Outcome::kUnavailable);
+}
+
+TEST_F(AttachedLocksTest, AnAnchorIsNeitherLoggedNorCountedAsLost) {
+  Share();
+  Notify(Belief::kLost, LossReason::kExpired);
+  EXPECT_EQ(custodian_.locks_lost(), 1);
+  EXPECT_EQ(custodian_.changes().size(), 1);
+}
+
+TEST_F(AttachedLocksTest, TheHolderOfAWantedAnchorIsAskedToRenew) {
+  Share();
+  custodian_.OnNotice(now_, {.request = request_,
+                             .token = kAnchor,
+                             .belief = Belief::kHeld,
+                             .is_wanted = true});
+  EXPECT_EQ(replies_.at(Listen(kOwn)).leases.at(0).outcome,
+            Outcome::kUnavailable);
+}
+
+TEST_F(AttachedLocksTest, TheLocksOfADeadHolderAreReleasedWhereverTheyAre) {
+  Share();
+  EXPECT_EQ(lock().bound_to, ConnectionId()) << "it follows its anchor";
+  Kill(kOwn);
+  Complete();
+  EXPECT_EQ(Last<ReleaseRequest>().token, kLock);
+  EXPECT_FALSE(Last<ReleaseRequest>().needs_custody);
+}
+
+TEST_F(AttachedLocksTest, AnOrphanThatEndsSoonAnywayIsNotTakenBack) {
+  for (const bool is_revoked : {false, true}) {
+    Start({});
+    grants_ = 0;
+    lease_ = is_revoked ? absl::Hours(1) : kLease;
+    Share();
+    is_revoked ? RevokeLock() : DetachLock();
+    Close(kOwn);
+    EXPECT_TRUE(submitted().empty());
+    Pass(absl::Minutes(2));
+    EXPECT_EQ(Last<ReleaseRequest>().token, kAnchor);
+  }
+}
+
+TEST_F(AttachedLocksTest, RequestsWaitForOneMoveAndThenGoOn) {
+  Share();
+  Pass(kLease / 2);
+  Write();
+  token_ = kLock;
+  Name(kOwn, kRenew, 7);
+  ASSERT_EQ(submitted().size(), 1);
+  Reply(Held(kLock));
+  EXPECT_GT(lock().promised_until, now_.slow + absl::Minutes(1))
+      << "another agent may have promised it";
+  EXPECT_EQ(Last<RenewRequest>().token, kLock);
+  Complete();
+  EXPECT_EQ(Last<SetValueRequest>().token, kLock);
+  Complete();
+  Pass(absl::Minutes(2));
+  EXPECT_EQ(custodian_.grant_count(), 1) << "only the node times its end now";
+}
+
+TEST_F(AttachedLocksTest, TheMoveCountsAgainstTheWaitOfAnAcquire) {
+  for (const auto& [wait, left] : {std::pair(5, 4), std::pair(0, 0)}) {
+    Start({});
+    grants_ = 0;
+    Share();
+    Send(kOwn, {.operation = kAcquire,
+                .lock = {.key = "next",
+                         .wait = absl::Seconds(wait),
+                         .holding = {kLock, FencingToken(9)}}});
+    Pass(absl::Seconds(1));
+    Reply(Held(kLock));
+    EXPECT_EQ(Last<AcquireRequest>().wait, absl::Seconds(left));
+  }
+}
+
+TEST_F(AttachedLocksTest, AWriteToALockThatCannotMoveAnyMoreFailsForGood) {
+  for (const bool is_revoked : {false, true}) {
+    Start({});
+    grants_ = 0;
+    Share();
+    is_revoked ? RevokeLock() : DetachLock();
+    const uint64_t write = Write();
+    Complete(Outcome::kNotHeld);
+    EXPECT_EQ(OutcomeOf(write), Outcome::kNotHeld);
+    EXPECT_EQ(custodian_.FindGrant(kLock) != nullptr, is_revoked);
+  }
+}
+
+TEST_F(AttachedLocksTest, ACheckPromisesNothingUnlessItTakesTheLockBack) {
+  Share();
+  token_ = kLock;
+  const uint64_t check = Name(kOwn, kCheck, 7);
+  Complete(Outcome::kUnknown);
+  EXPECT_EQ(OutcomeOf(check), Outcome::kUnavailable);
 }
 
 }  // namespace

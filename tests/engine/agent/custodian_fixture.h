@@ -1,6 +1,7 @@
 #ifndef TESTS_ENGINE_AGENT_CUSTODIAN_FIXTURE_H_
 #define TESTS_ENGINE_AGENT_CUSTODIAN_FIXTURE_H_
 
+#include <cstddef>
 #include <map>
 #include <string>
 #include <utility>
@@ -46,11 +47,15 @@ class CustodianTest : public testing::Test {
     }
   }
   uint64_t Send(ConnectionId id, LocalRequest request) {
-    request.id = ++last_id_;
     request.is_portable = true;
     ClientRequest typed = ToClientRequest(std::move(request));
     typed.holder = 100 + typed.secret;
-    custodian_.OnRequest(now_, id, std::move(typed));
+    return SendAsIs(id, std::move(typed));
+  }
+  // Unlike Send(), it does not make the request portable.
+  uint64_t SendAsIs(ConnectionId id, ClientRequest request) {
+    request.id = ++last_id_;
+    custodian_.OnRequest(now_, id, std::move(request));
     Pass();
     return last_id_;
   }
@@ -65,6 +70,7 @@ class CustodianTest : public testing::Test {
   std::vector<RequestSubmitted>& submitted() {
     return custodian_.output().submissions;
   }
+  size_t CountWithdrawals() { return custodian_.output().withdrawals.size(); }
   // Grants the last acquire.
   void Grant() {
     token_ = FencingToken(++grants_);
@@ -77,12 +83,31 @@ class CustodianTest : public testing::Test {
                          .is_portable = is_portable_});
     Pass();
   }
-  // Answers the last request to the node.
-  void Complete(Outcome outcome = Outcome::kOk) {
-    const RequestId request = submitted().at(submitted().size() - 1).request;
-    submitted().pop_back();
-    custodian_.OnAnswer(now_, request, {.outcome = outcome});
+  template <typename Body>
+  const Body& Last() {
+    return std::get<Body>(submitted().at(submitted().size() - 1).body);
+  }
+  const NodeCall& LastCall() {
+    return *custodian_.FindCall(submitted().at(submitted().size() - 1).request);
+  }
+  // Answers a request to the node, by its place in submitted().
+  void ReplyAt(size_t place, Answer answer) {
+    const RequestId request = submitted().at(place).request;
+    submitted().erase(submitted().begin() + static_cast<ptrdiff_t>(place));
+    custodian_.OnAnswer(now_, request, std::move(answer));
     Pass();
+  }
+  // These two answer the last request to the node.
+  void Reply(Answer answer) {
+    ReplyAt(submitted().size() - 1, std::move(answer));
+  }
+  void Complete(Outcome outcome = Outcome::kOk) { Reply({.outcome = outcome}); }
+  // The answer to a move or a renewal.
+  Answer Held(FencingToken token) const {
+    return {.outcome = Outcome::kOk,
+            .token = token,
+            .lease_end = now_.fast + lease_,
+            .is_portable = is_portable_};
   }
   // Returns the promise.
   absl::Duration Hold(uint64_t secret = 7) {
@@ -94,6 +119,14 @@ class CustodianTest : public testing::Test {
     return Send(id, {.operation = operation,
                      .lock = {.key = "key"},
                      .token = token_,
+                     .secret = secret});
+  }
+  uint64_t RenewAndBind(ConnectionId id, uint64_t secret = 7) {
+    return Send(id, {.operation = kRenew,
+                     .lock = {.key = "key", .ttl = lease_},
+                     .token = token_,
+                     .release_on_disconnect = true,
+                     .keep_renewed = is_job_,
                      .secret = secret});
   }
   uint64_t Listen(ConnectionId id) {
@@ -111,6 +144,10 @@ class CustodianTest : public testing::Test {
   }
   Outcome OutcomeOf(uint64_t id) const {
     return replies_.at(id).answer.outcome;
+  }
+  void Close(ConnectionId id) {
+    custodian_.OnDisconnected(now_, id);
+    Pass();
   }
   void Kill(ConnectionId id) {
     custodian_.OnDisconnected(now_, id);

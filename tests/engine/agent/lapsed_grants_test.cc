@@ -25,7 +25,7 @@ class LapsedGrantsTest : public CustodianTest {
     Pass();
   }
   template <typename Body>
-  void Reply(Answer answer) {
+  void Succeed(Answer answer) {
     ASSERT_EQ(submitted().size(), 1U);
     ASSERT_TRUE(std::holds_alternative<Body>(submitted().back().body));
     request_ = submitted().back().request;
@@ -35,12 +35,12 @@ class LapsedGrantsTest : public CustodianTest {
     Pass();
   }
   void Locate(NodeId node = NodeId()) {
-    Reply<GetRequest>({.locks = {{.holder = {node}, .remaining = lease_}}});
+    Succeed<GetRequest>({.locks = {{.holder = {node}, .remaining = lease_}}});
   }
   void Move() {
-    Reply<AcquireRequest>({.token = token_,
-                           .lease_end = now_.fast + lease_,
-                           .is_portable = true});
+    Succeed<AcquireRequest>({.token = token_,
+                             .lease_end = now_.fast + lease_,
+                             .is_portable = true});
   }
   void ExpectReleaseAfterAllPromises() {
     Locate();
@@ -139,6 +139,113 @@ TEST_F(LapsedGrantsTest, AMoveByTheHolderEndsTheFormerBinding) {
   Move();
   Kill(kOwn);
   ExpectNothingLeft();
+}
+
+TEST_F(LapsedGrantsTest, ALockThatEndsSoonAnywayIsLeftAlone) {
+  for (const LockInfo& lock :
+       {LockInfo{.remaining = absl::Minutes(1)},
+        LockInfo{.remaining = lease_, .revoke_reason = "why"}}) {
+    Start({});
+    Hold();
+    EndSession();
+    Kill(kOwn);
+    OpenSession();
+    Succeed<GetRequest>({.locks = {lock}});
+    ExpectNothingLeft();
+  }
+}
+
+TEST_F(LapsedGrantsTest, ALockThatCouldNotBeReclaimedIsNotRemembered) {
+  for (const bool is_portable : {false, true}) {
+    Start({}, is_portable ? kFeaturesOfRelease091 : kAllFeatures);
+    is_portable_ = is_portable;
+    Hold();
+    Notify(Belief::kLost, LossReason::kKicked);
+    Kill(kOwn);
+    ExpectNothingLeft();
+  }
+}
+
+TEST_F(LapsedGrantsTest, TheReleaseOfARevokedLockIsNotRepeated) {
+  Notify(Belief::kSuspect, LossReason::kRevoked);
+  Kill(kOwn);
+  Complete(Outcome::kUnknown);
+  ExpectNothingLeft();
+}
+
+TEST_F(LapsedGrantsTest, AReleaseThatHasLostItsCustodyIsRepeated) {
+  Kill(kOwn);
+  Complete(Outcome::kNotHeld);
+  Pass(absl::Seconds(1));
+  ExpectReleaseAfterAllPromises();
+}
+
+TEST_F(LapsedGrantsTest, ALockIsNotReclaimedWhileItsLifelineLasts) {
+  custodian_.OnLifeline(kOwn);
+  Close(kOwn);
+  EndSession();
+  OpenSession();
+  Pass(lease_);
+  Locate();
+  EXPECT_TRUE(submitted().empty());
+  custodian_.OnDied(now_, kOwn);
+  Pass();
+  ExpectReleaseAfterAllPromises();
+}
+
+TEST_F(LapsedGrantsTest, ALookUpForAnEarlierBindingIsIgnored) {
+  EndSession();
+  OpenSession();
+  Kill(kOwn);
+  RenewAndBind(kOther);
+  Complete(Outcome::kUnavailable);
+  ReplyAt(0, {.outcome = Outcome::kOk});
+  Kill(kOther);
+  ExpectReleaseAfterAllPromises();
+}
+
+TEST_F(LapsedGrantsTest, AFailedMoveBindsNothingIfAnotherHasSucceeded) {
+  EndSession();
+  OpenSession();
+  RenewAndBind(kOwn);
+  RenewAndBind(kOther);
+  Reply(Held(token_));
+  Complete(Outcome::kUnavailable);
+  Kill(kOwn);
+  ExpectNothingLeft();
+}
+
+TEST_F(LapsedGrantsTest, ALeavingAgentLooksNothingUp) {
+  EndSession();
+  Kill(kOwn);
+  custodian_.BeginLeave(now_, {});
+  OpenSession();
+  EXPECT_TRUE(submitted().empty());
+}
+
+TEST_F(LapsedGrantsTest, ALeaveWaitsForALockThatIsReclaimedMeanwhile) {
+  const NodeId self = {1, 1};
+  EndSession();
+  custodian_.OnSession({.session = {self, 2},
+                        .belief_end = now_.fast + kLease,
+                        .features = kAllFeatures});
+  Kill(kOwn);
+  Locate(self);
+  custodian_.BeginLeave(now_, {});
+  Move();
+  EXPECT_FALSE(custodian_.MayLeave(now_));
+}
+
+TEST_F(LapsedGrantsTest, AReclaimedLockEndsAtOnceWithItsNextHolder) {
+  EndSession();
+  Kill(kOwn);
+  OpenSession();
+  Locate();
+  Move();
+  RenewAndBind(kOther);
+  Complete();
+  Kill(kOther);
+  EXPECT_TRUE(HasReleased());
 }
 
 }  // namespace
