@@ -220,5 +220,39 @@ TEST_F(EmbedderTest, ItMayUseAllOfALimit) {
   EXPECT_EQ(last_answer_.outcome, Outcome::kBusy);
 }
 
+TEST_F(EmbedderTest, ItGetsTheNodesNoticesAndLogsThemItself) {
+  Hold();
+  Notify(Belief::kSuspect, LossReason::kNone);
+  EXPECT_EQ(notices_.at(0).belief, Belief::kSuspect);
+  Notify(Belief::kLost, LossReason::kExpired);
+  EXPECT_TRUE(custodian_.changes().empty());
+  Name(kEmbedder, GrantRequest::Release());
+  EXPECT_EQ(last_answer_.outcome, Outcome::kNotHeld);
+}
+
+TEST_F(EmbedderTest, LateProgressRenewsNoLockThatIsRevokedOrLost) {
+  Hold(kForEver);
+  for (const Belief belief : {Belief::kSuspect, Belief::kLost}) {
+    Notify(belief, LossReason::kRevoked);
+    custodian_.OnProgress(now_, token_, /*has_progress=*/true);
+    EXPECT_TRUE(submitted().empty());
+  }
+}
+
+TEST_F(EmbedderTest, ARevokedLockHasNoHeir) {
+  for (const bool is_revoked : {false, true}) {
+    Hold();
+    if (is_revoked) Notify(Belief::kSuspect, LossReason::kRevoked);
+    Name(kEmbedder, GrantRequest::Release{.heir = "next"});
+    EXPECT_EQ(std::get<ReleaseRequest>(submitted().back().body).heir.empty(),
+              is_revoked);
+  }
+}
+
+TEST_F(EmbedderTest, ItsWaitsUseNoConnection) {
+  Ask();
+  EXPECT_EQ(custodian_.FindClient(kEmbedder)->charged, 0);
+}
+
 }  // namespace
 }  // namespace cachalot
