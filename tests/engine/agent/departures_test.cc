@@ -1,0 +1,234 @@
+// What the Custodian does when a connection ends, or the member leaves.
+
+#include <cstdint>
+#include <utility>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/engine/agent/custodian_fixture.h"
+
+namespace cachalot {
+namespace {
+
+using testing::HasSubstr;
+
+class AgentConnectionsTest : public CustodianTest {
+ protected:
+  using Stake = Custodian::Stake;
+
+  ConnectionId Choose(bool is_remote = false, ConnectionId busy = {}) const {
+    return custodian_.ChooseToClose(
+        is_remote, [busy](ConnectionId id) { return id == busy; });
+  }
+};
+
+TEST_F(AgentConnectionsTest, AFullAgentClosesTheConnectionThatIsIdleLongest) {
+  Pass(absl::Seconds(1));
+  custodian_.OnHeard(now_, kOther, /*greets=*/false);
+  EXPECT_EQ(Choose(), kOwn);
+  EXPECT_EQ(Choose(/*is_remote=*/false, /*busy=*/kOwn), kOther);
+  EXPECT_EQ(Choose(/*is_remote=*/true), ConnectionId());
+}
+
+TEST_F(AgentConnectionsTest, AFullAgentClosesTheLatestWaiterButNoHolder) {
+  Ask(kOther, "key", 8);
+  Ask(kOwn, "key");
+  EXPECT_EQ(Choose(), kOther);
+  Close(kOther);
+  EXPECT_EQ(Choose(), kOwn);
+  Grant();
+  EXPECT_EQ(Choose(), ConnectionId());
+}
+
+TEST_F(AgentConnectionsTest, AConnectionThatAwaitsAnAnswerIsVital) {
+  Hold();
+  Name(kOther, kRenew, 7);
+  EXPECT_EQ(custodian_.FindStake(kOther), Stake::kVital);
+  Complete();
+  EXPECT_EQ(custodian_.FindStake(kOther), Stake::kNothing);
+  Name(kOther, kAwaitLoss, 7);
+  EXPECT_EQ(custodian_.FindStake(kOther), Stake::kVital);
+}
+
+TEST_F(AgentConnectionsTest, AnIdleConnectionIsForgottenWhenItCloses) {
+  custodian_.OnDisconnected(now_, kOwn);
+  EXPECT_EQ(custodian_.forgotten().at(0), kOwn);
+}
+
+TEST_F(AgentConnectionsTest, ALifelineKeepsALockUntilItsProgramDies) {
+  custodian_.OnLifeline(kOwn);
+  Hold();
+  Close(kOwn);
+  Pass(absl::Minutes(2));
+  EXPECT_FALSE(HasReleased());
+  custodian_.OnDied(now_, kOwn);
+  Pass();
+  EXPECT_TRUE(HasReleased());
+}
+
+TEST_F(AgentConnectionsTest, AGrantThatNoOtherAgentHadWaitsOnlyForItsPromise) {
+  Send(kOwn, {.operation = kAcquire,
+              .lock = {"key", kLease},
+              .release_on_disconnect = true});
+  Grant();
+  Close(kOwn);
+  Pass(kLease);
+  EXPECT_TRUE(HasReleased());
+}
+
+TEST_F(AgentConnectionsTest, ALockThatArrivesAfterItsHoldersDeathIsReleased) {
+  token_ = FencingToken(1);
+  RenewAndBind(kOwn);
+  Kill(kOwn);
+  Grant();
+  EXPECT_TRUE(HasReleased());
+}
+
+TEST_F(AgentConnectionsTest, OnlyTheHolderChangesABinding) {
+  is_job_ = true;
+  Hold();
+  Name(kOwn, kCheck, 7);
+  EXPECT_EQ(OutcomeOf(RenewAndBind(kOther, 8)), Outcome::kNotHeld);
+  EXPECT_EQ(OutcomeOf(Name(kOther, kKeep, 7)), Outcome::kNotHeld);
+  EXPECT_EQ(OutcomeOf(Name(kOwn, kKeep, 7)), Outcome::kOk);
+  Name(kOwn, kCheck, 7);
+  EXPECT_EQ(custodian_.NextDeadline().fast, FastInstant::Never());
+  Kill(kOwn);
+  EXPECT_FALSE(HasReleased());
+}
+
+TEST_F(AgentConnectionsTest, TheProcessThatAdoptsAnOrphanMayReleaseIt) {
+  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
+    Start({}, features);
+    Hold(/*secret=*/0);
+    Close(kOwn);
+    is_portable_ ? RenewAndBind(kOther, 0) : Name(kOther, kCheck, 0);
+    EXPECT_EQ(custodian_.FindGrant(token_)->named_by, kOther);
+    Name(kOther, kRelease, 0);
+    EXPECT_TRUE(HasReleased());
+  }
+}
+
+TEST_F(AgentConnectionsTest, ACheckOfARevokedOrphanTellsOfTheRevocation) {
+  Hold();
+  Notify(Belief::kSuspect, LossReason::kRevoked);
+  Close(kOwn);
+  EXPECT_EQ(replies_.at(Name(kOther, kCheck, 7)).loss, LossReason::kRevoked);
+}
+
+class AgentLeavingTest : public CustodianTest {
+ protected:
+  static constexpr absl::Duration kTimeout = LeaseOptions().leave_timeout;
+};
+
+TEST_F(AgentLeavingTest, ALeavingAgentTakesNoMoreLocks) {
+  custodian_.BeginLeave(now_, {});
+  token_ = FencingToken(1);
+  EXPECT_EQ(OutcomeOf(Ask(kOwn, "key")), Outcome::kLeaving);
+  EXPECT_EQ(OutcomeOf(RenewAndBind(kOwn)), Outcome::kLeaving);
+  EXPECT_TRUE(submitted().empty());
+}
+
+TEST_F(AgentLeavingTest, HoldersAreToldWhy) {
+  for (const auto& [reason, words] :
+       {std::pair(LossReason::kLeft, "is leaving"),
+        std::pair(LossReason::kKicked, "was kicked out")}) {
+    Start({});
+    Hold();
+    custodian_.BeginLeave(now_, {.reason = reason});
+    const LeaseReport notice = replies_.at(Listen(kOwn)).leases.at(0);
+    EXPECT_EQ(notice.token, token_);
+    EXPECT_THAT(notice.text, HasSubstr(words));
+  }
+}
+
+TEST_F(AgentLeavingTest, ASecondLeaveDoesNotPostponeTheFirst) {
+  Hold();
+  const FastInstant by = now_.fast + kTimeout;
+  custodian_.BeginLeave(now_, {});
+  Pass(kTimeout / 2);
+  custodian_.BeginLeave(now_, {});
+  EXPECT_EQ(custodian_.NextDeadline().fast, by);
+}
+
+TEST_F(AgentLeavingTest, AWaiterHasTimeToRetryElsewhere) {
+  const uint64_t id = Ask(kOwn, "key");
+  custodian_.BeginLeave(now_, {});
+  Pass();
+  EXPECT_EQ(OutcomeOf(id), Outcome::kLeaving);
+  EXPECT_FALSE(custodian_.MayLeave(now_));
+  Pass(Custodian::kReconnectGrace);
+  EXPECT_TRUE(custodian_.MayLeave(now_));
+}
+
+TEST_F(AgentLeavingTest, AGrantAfterTheTimeoutIsRevokedAtOnce) {
+  const uint64_t id =
+      Send(kOwn, {.operation = kAcquire, .lock = {"key", kLease}});
+  custodian_.BeginLeave(now_, {});
+  Pass(kTimeout);
+  EXPECT_FALSE(replies_.contains(id));
+  Grant();
+  EXPECT_EQ(Last<RevokeRequest>().token, token_);
+}
+
+TEST_F(AgentLeavingTest, TheRevocationOfALockThatHasEndedIsNotRepeated) {
+  for (const Outcome outcome : {Outcome::kNotHeld, Outcome::kUnknown}) {
+    Start({});
+    Hold();
+    custodian_.BeginLeave(now_, {});
+    Pass(kTimeout);
+    if (outcome == Outcome::kUnknown)
+      Notify(Belief::kLost, LossReason::kRevoked);
+    Complete(outcome);
+    EXPECT_TRUE(submitted().empty());
+    EXPECT_TRUE(custodian_.MayLeave(now_));
+  }
+}
+
+TEST_F(AgentLeavingTest, AnAgentThatStaysRepeatsNoRevocation) {
+  Hold();
+  custodian_.BeginLeave(now_, {});
+  Pass(kTimeout);
+  custodian_.Stay();
+  Complete(Outcome::kUnknown);
+  EXPECT_TRUE(submitted().empty());
+}
+
+TEST_F(AgentLeavingTest, AProcessThatEndsWaitsForItsClients) {
+  Hold();
+  custodian_.BeginLeave(now_, {.ends_embedder = true});
+  EXPECT_FALSE(custodian_.MayLeave(now_));
+}
+
+TEST_F(AgentLeavingTest, OnlyALockThatEndsWithTheMemberIsLoggedAsLost) {
+  const auto is_logged = [this](uint32_t features, bool is_revoked) {
+    Start({}, features);
+    Hold();
+    if (is_revoked) Notify(Belief::kSuspect, LossReason::kRevoked);
+    custodian_.changes().clear();
+    Notify(Belief::kLost, LossReason::kLeft);
+    EXPECT_EQ(custodian_.grant_count(), 0);
+    return !custodian_.changes().empty();
+  };
+  EXPECT_FALSE(is_logged(kAllFeatures, /*is_revoked=*/false));
+  EXPECT_TRUE(is_logged(kAllFeatures, /*is_revoked=*/true));
+  EXPECT_TRUE(is_logged(/*features=*/0, /*is_revoked=*/false));
+}
+
+TEST_F(AgentLeavingTest, TheOutputsOfALeaveCanBeClearedTogether) {
+  Hold();
+  Name(kOwn, kAwaitRevocation, 7);
+  Name(kOwn, kGet, 7);
+  Close(kOther);
+  custodian_.BeginLeave(now_, {});
+  custodian_.OnRequest(now_, kEmbedder, {.what = AcquireLock()});
+  custodian_.ClearOutputs();
+  EXPECT_TRUE(submitted().empty());
+  EXPECT_TRUE(custodian_.changes().empty());
+  EXPECT_TRUE(custodian_.replies().empty());
+  EXPECT_TRUE(custodian_.for_embedder().empty());
+  EXPECT_TRUE(custodian_.forgotten().empty());
+}
+
+}  // namespace
+}  // namespace cachalot
