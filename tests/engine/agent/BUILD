@@ -5,6 +5,8 @@ room_tests(
     helpers = ["custodian_fixture.h"],
     deps = [
         "//engine/agent",
+        "//engine/holder",
+        "//engine/legacy",
         "//engine/types",
     ],
 )
