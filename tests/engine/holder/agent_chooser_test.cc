@@ -219,5 +219,110 @@ TEST_F(AgentChooserTest, KeepsTheSocketOfAnOldAgentOpenUntilItIsIdle) {
   EXPECT_EQ(Run(0), "close1@0");
 }
 
+TEST_F(AgentChooserTest, EachAgentHasItsOwnLimitOfAttempts) {
+  EXPECT_EQ(Run(2000),
+            "dial0@0 dial1@400 dial0@800 dial1@1200 dial0@1600 dial1@2000");
+}
+
+TEST_F(AgentChooserTest, ASearchBeginsAfterTheAgentThatWasUsed) {
+  Run(400);
+  last_ = LinkId(1);
+  ASSERT_TRUE(Reach(Agent(1)));
+  Drop();
+  EXPECT_EQ(Run(0), "close2@0 dial1@0");
+}
+
+TEST_F(AgentChooserTest, TriesAllAgentsAgainWhenItLeavesOne) {
+  Reach(Agent(1));
+  needs_.stalled_since = now_;
+  refuses_ = true;
+  Run(5000);
+  AgentChooser passing = chooser_;
+  passing.PassOver(now_, out_);
+  EXPECT_FALSE(passing.is_unreachable());
+  Drop();
+  EXPECT_FALSE(chooser_.is_unreachable());
+}
+
+TEST_F(AgentChooserTest, KnowsAMemberWithoutAClusterByItsIdOrItsEntry) {
+  Greeting joining = Agent(1);
+  joining.cluster = {};
+  Reach(joining);
+  needs_.has_grants = true;
+  Drop();
+  Run(50);
+  ASSERT_TRUE(Reach(joining)) << "the same id at another entry";
+  Drop();
+  Run(50);
+  joining.member = {0, 9};
+  EXPECT_FALSE(Reach(joining));
+  EXPECT_TRUE(Reach(joining)) << "another id at the same entry";
+}
+
+TEST_F(AgentChooserTest, AdoptsTheClusterThatItsAgentJoinsUnderANewId) {
+  Greeting joining = Agent(9);
+  joining.cluster = {};
+  Reach(joining);
+  Answer(last_, Agent(1));
+  Drop();
+  Run(50);
+  Greeting stranger = Agent(2);
+  stranger.cluster = {0, 2};
+  EXPECT_FALSE(Reach(stranger));
+}
+
+TEST_F(AgentChooserTest, ItsOnlyAgentIsUnreachableInAClusterOfAnotherName) {
+  chooser_ = AgentChooser(1);
+  Greeting greeting = Agent(1);
+  Reach(greeting);
+  greeting.cluster_name = "other";
+  Answer(last_, greeting);
+  EXPECT_TRUE(chooser_.is_unreachable());
+}
+
+TEST_F(AgentChooserTest, DialsAtOnceWhenItHasAbandonedItsConnections) {
+  chooser_ = AgentChooser(1);
+  Reach(Agent(1));
+  needs_.is_busy = true;
+  ASSERT_EQ(Run(2000), "greet1@1000 dial0@2000");
+  chooser_.Abandon();
+  EXPECT_LE(chooser_.NextDeadline(), now_);
+  refuses_ = true;
+  EXPECT_EQ(Run(0), "dial0@0");
+  EXPECT_TRUE(chooser_.is_unreachable());
+}
+
+TEST_F(AgentChooserTest, PassingOverAnOldAgentClosesItsSocket) {
+  Greeting old = Agent(1);
+  old.version = 0;
+  Reach(old, {.is_local = true});
+  chooser_.PassOver(now_, out_);
+  chooser_.PassOver(now_, out_);  // no agent is in use
+  EXPECT_EQ(Run(0), "close1@0 dial1@0");
+  EXPECT_EQ(chooser_.problem(), "the agent does not have the lock");
+}
+
+TEST_F(AgentChooserTest, KeepsASilentConnectionUntilAnotherAnswers) {
+  Reach(Agent(1));
+  needs_.is_busy = true;
+  Run(20'000);
+  EXPECT_NE(chooser_.active(), nullptr);
+}
+
+TEST_F(AgentChooserTest, TheSilentSocketOfAnOldAgentMakesRoomOnlyWithoutLocks) {
+  Greeting old = Agent(1);
+  old.version = 0;
+  needs_ = {.is_busy = true, .has_grants = true};
+  Reach(old, {.is_local = true});
+  Run(2000);
+  ASSERT_TRUE(Reach(Agent(2)));
+  Drop();
+  Run(9000);
+  EXPECT_NE(chooser_.Find(LinkId(1)), nullptr);
+  needs_.has_grants = false;
+  Run(9000);
+  EXPECT_EQ(chooser_.Find(LinkId(1)), nullptr);
+}
+
 }  // namespace
 }  // namespace cachalot
