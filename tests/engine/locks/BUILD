@@ -6,7 +6,9 @@ room(
     deps = [
         "//engine/base:random",
         "//engine/locks",
+        "//engine/locks:lock_table_fbs",
         "//engine/types",
+        "@com_github_google_flatbuffers//:runtime_cc",
         "@com_google_googletest//:gtest",
     ],
 )
