@@ -378,5 +378,101 @@ TEST_F(PortableTest, NeedsAHolderAndIsNotCached) {
                           Answers(kBob, 2, Outcome::kInvalid)));
 }
 
+// A second attempt, which waits for "a" and "b".
+Acquire WaitForBoth(SessionId session) {
+  Acquire acquire = AsAttempt(Wait(session, 1, "a"), 2);
+  acquire.also = {{"b"}};
+  acquire.keeps_place = true;
+  return acquire;
+}
+
+TEST_F(PortableTest, ARetryKeepsItsPlaceInEveryQueue) {
+  Apply({WaitForBoth(kBob), Wait(kAlice, 2, "b")});
+  EXPECT_THAT(Apply({WaitForBoth(kCarol)}), Contains(Queues(kCarol, 1)));
+  EXPECT_EQ(table_.last_work(), 2U);
+  table_.CheckInvariants();
+  Apply({ByHolder(Free(kAlice, 3, "a", token_))});
+  EXPECT_EQ(HolderOf("b"), kCarol);
+}
+
+TEST_F(PortableTest, ARetryWithOtherTermsLosesItsPlace) {
+  Apply({WaitForBoth(kBob), Wait(kAlice, 2, "b"), Try(kCarol, 2, "z")});
+  std::vector<Acquire> retries(5, WaitForBoth(kCarol));
+  retries[0].waits = false;
+  retries[1].holding = {Token()};
+  retries[2].also.push_back({"c"});
+  retries[3].demand.mode = LockMode::kShared;
+  retries[4].ttl /= 2;
+  const LockTable before = table_;
+  for (const Acquire& retry : retries) {
+    table_ = before;
+    Apply({retry});
+    EXPECT_EQ(HolderOf("b"), kAlice) << "retry " << &retry - retries.data();
+  }
+}
+
+TEST_F(PortableTest, ARetryDoesNotInheritThePlaceOfANestedWaiter) {
+  Apply({Try(kBob, 2, "z")});
+  Acquire nested = WaitForBoth(kBob);
+  nested.holding = {Token()};
+  Apply({nested, Wait(kAlice, 2, "b"), WaitForBoth(kCarol)});
+  EXPECT_EQ(HolderOf("b"), kAlice);
+}
+
+TEST_F(PortableTest, OnlyItsFirstKeyNamesIt) {
+  Acquire both = AsAttempt(Try(kBob, 1, "b"));
+  both.also = {{"c"}};
+  Apply({both});
+  const FencingToken token = Token();
+  Acquire resume = Resume(kCarol, 1, token);
+  resume.key = "c";
+  EXPECT_EQ(Apply({resume}).at(0).outcome, Outcome::kNotHeld);
+  Apply({ByHolder(Free(kCarol, 2, "c", token))});
+  Advance(both.ttl);
+  Apply({Expire{.locks = {{"c", token}}}});
+  EXPECT_EQ(HolderOf("c"), kBob);
+}
+
+TEST_F(PortableTest, ARevocationShortensTheLeaseOfEveryKey) {
+  Acquire both = AsAttempt(Try(kBob, 1, "b"));
+  both.also = {{"c"}};
+  Revoke revoke = TakeAway(kCarol, 1, "c", "stuck");
+  revoke.ends_within = absl::Seconds(2);
+  Apply({both, revoke});
+  EXPECT_EQ(Find("b").lease_remaining, revoke.ends_within);
+}
+
+TEST_F(PortableTest, AClosedSessionIsRemovedWithItsLastGrant) {
+  const auto sessions = [this] { return table_.ListLimits({}).at(0).used; };
+  Apply({CloseSession{kAlice}});
+  EXPECT_EQ(sessions(), 3U);
+  Apply({Resume(kBob, 1, token_), CloseSession{kBob}});
+  EXPECT_EQ(sessions(), 2U);
+  Apply({ByHolder(Free(kCarol, 1, "a", token_))});
+  EXPECT_EQ(sessions(), 1U);
+}
+
+TEST_F(PortableTest, AWithdrawalForAClosedSessionEndsOnlyAnUnmovedGrant) {
+  const SessionId next = {kAlice.node, 3};
+  Acquire both = AsAttempt(Try(kAlice, 3, "b"));
+  both.also = {{"c"}};
+  Apply({Resume(kAlice, 2, token_), both, CloseSession{kAlice},
+         OpenSession{next, absl::Seconds(10)}});
+  uint64_t sequence = 0;
+  const auto withdraw = [&](uint64_t former, const char* key,
+                            uint64_t acquire) {
+    Withdraw command = TakeBack(next, ++sequence, key, acquire);
+    command.former_session = former;
+    return Apply({command});
+  };
+  EXPECT_THAT(withdraw(1, "a", 2), ElementsAre(Answers(next, 1, Outcome::kOk)));
+  withdraw(1, "c", 3);
+  withdraw(1, "unknown", 3);
+  withdraw(2, "b", 3);
+  EXPECT_EQ(table_.lock_count(), 3U);
+  EXPECT_THAT(withdraw(1, "b", 3), Contains(Says(Kind::kRevoked, kAlice)));
+  EXPECT_EQ(table_.lock_count(), 1U);
+}
+
 }  // namespace
 }  // namespace cachalot

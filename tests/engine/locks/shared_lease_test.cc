@@ -229,5 +229,82 @@ TEST_F(SharedLeaseTest, ASnapshotHasAllOfIt) {
   EXPECT_EQ(Find("k/b").remaining, kTtl);
 }
 
+TEST_F(SharedLeaseTest, ListsWhatIsAttachedPageByPage) {
+  Share({.attach = {Take("k/c")}, .detach = {b_}});
+  bool more = false;
+  EXPECT_THAT(Keys({.limit = 1, .anchor = anchor_}, &more), ElementsAre("k/a"));
+  EXPECT_TRUE(more);
+  EXPECT_THAT(Keys({.after_token = a_, .anchor = anchor_}, &more),
+              ElementsAre("k/c"));
+  EXPECT_FALSE(more);
+  EXPECT_THAT(Keys({.anchor = a_}, &more), IsEmpty());
+}
+
+TEST_F(SharedLeaseTest, OnlyAPortableAnchorHasOne) {
+  const char* const other = "cachalot lease 2 k/";
+  Take(other, {});
+  for (const char* key : {"k/c", "cachalot lease unscoped"}) Take(key);
+  for (const char* key : {other, "k/c", "cachalot lease unscoped"}) {
+    Renew renew = Renewal({});
+    renew.key = key;
+    renew.token = Find(key).token;
+    EXPECT_EQ(Apply({renew}).at(0).outcome, Outcome::kInvalid) << key;
+  }
+  EXPECT_EQ(table_.CountAnchors(), 2U);
+}
+
+TEST_F(SharedLeaseTest, ADetachedLockIsAttachedAgainOnlyAfterAMove) {
+  Share({.detach = {a_}});
+  EXPECT_EQ(table_.last_work(), 2U);
+  EXPECT_THAT(Share({.attach = {a_}}).missing, ElementsAre(Missing{a_}));
+  Take("k/a", {.holder = kOwner, .resumes = a_});
+  EXPECT_THAT(Share({.attach = {a_}}).missing, IsEmpty());
+}
+
+TEST_F(SharedLeaseTest, ARevocationShortensTheLeaseAndNamesTheAnchor) {
+  Revoke revoke = TakeAway(kBob, 1, "k/a", "stuck");
+  revoke.ends_within = absl::Seconds(1);
+  const std::vector<Reply> replies = Apply({revoke});
+  EXPECT_EQ(replies.at(0).lease_remaining, revoke.ends_within);
+  EXPECT_EQ(replies.back().kind, Kind::kWanted);
+  EXPECT_EQ(replies.back().key, kAnchor);
+  EXPECT_EQ(replies.back().token, anchor_);
+}
+
+TEST_F(SharedLeaseTest, WhatOneEntryCannotEndWithTheAnchorIsDueAtOnce) {
+  Advance(absl::Seconds(1));
+  Apply({BeginTerm{.frees_per_entry = 1}});
+  End(kAnchor, anchor_, /*needs_custody=*/true);
+  EXPECT_EQ(table_.lock_count(), 1U);
+  EXPECT_THAT(Apply({table_.Due(time_, 100)}),
+              Contains(Says(Kind::kRevoked, kAlice)));
+  EXPECT_EQ(table_.lock_count(), 0U);
+}
+
+TEST_F(SharedLeaseTest, ARevocationOfAllHoldersDetachesEachOnAFollower) {
+  Acquire first = WithTtl(Try(kAlice, ++sequence_, "k/c"), kTtl);
+  first.demand.mode = LockMode::kShared;
+  first.portable.holder = kOwner;
+  Acquire second = first;
+  second.sequence = Sequence(++sequence_);
+  Apply({first, second});
+  EXPECT_THAT(Share({.attach = granted_}).missing, IsEmpty());
+  index_ = index_.Next();
+  table_.ApplyWithoutReplies(index_, time_,
+                             {TakeAway(kBob, 1, "k/c", "stuck")});
+  EXPECT_EQ(Share().missing.size(), 2U);
+}
+
+TEST_F(SharedLeaseTest, ALeaseThatIsRenewedAfterItsEndExpiresAgain) {
+  Share({.detach = {a_}});
+  Apply({Extend(kAlice, ++sequence_, kAnchor, anchor_, 10 * kTtl)});
+  Advance(kTtl);
+  // The detached grant keeps the lease in the table.
+  Apply({Expire{.sessions = table_.Due(time_, 100).sessions}});
+  EXPECT_TRUE(Share({.attach = {Take("k/c")}}).is_renewed);
+  Pass(4);
+  EXPECT_TRUE(Find("k/c").token.IsNone());
+}
+
 }  // namespace
 }  // namespace cachalot
