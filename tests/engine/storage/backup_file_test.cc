@@ -60,5 +60,24 @@ TEST(BackupFileTest, EveryCutAndEveryChangedByteIsRefused) {
       absl::IsFailedPrecondition(DecodeBackup("other", bytes).status()));
 }
 
+TEST(BackupFileTest, TellsTheNameOfAnotherCluster) {
+  std::string name;
+  EXPECT_FALSE(
+      DecodeBackup("other", EncodeBackup("orders", Sample()), &name).ok());
+  EXPECT_EQ(name, "orders");
+}
+
+TEST(BackupFileTest, ContinuesOnlyAKnownPositionOfTheSameCluster) {
+  Backup former = Sample();
+  Backup next = Sample();
+  next.memory.votes.configured_at = LogIndex(9);
+  EXPECT_FALSE(Continues(next, former));
+  EXPECT_TRUE(Continues(next, {.memory = former.memory})) << "no values";
+  former.memory.votes.configured_at = LogIndex(5);
+  EXPECT_TRUE(Continues(next, former));
+  next.memory.cluster = {3, 3};
+  EXPECT_FALSE(Continues(next, former));
+}
+
 }  // namespace
 }  // namespace cachalot
