@@ -79,5 +79,18 @@ TEST(AddressTest, IsNoneWithoutAPort) {
   EXPECT_FALSE(Address::V4(0, 0, 0, 0, 1).IsNone());
 }
 
+TEST(AddressTest, RefusesAnOverlongNumberAndAnUnmatchedBracket) {
+  for (const char* text : {"1.2.3.4:000080", "1::1]:80", "[::11:80", ":80"}) {
+    EXPECT_EQ(Address::Parse(text), std::nullopt) << text;
+  }
+}
+
+TEST(AddressTest, KnowsLoopbackInBothFamilies) {
+  EXPECT_TRUE(Address::V4(127, 9, 9, 9, 80).IsLoopback());
+  EXPECT_FALSE(Address::V4(10, 0, 0, 1, 80).IsLoopback());
+  EXPECT_TRUE(Address::Parse("[::1]:80").value().IsLoopback());
+  EXPECT_FALSE(Address::Parse("[::7f00:1]:80").value().IsLoopback());
+}
+
 }  // namespace
 }  // namespace cachalot
