@@ -16,6 +16,7 @@
 #include "engine/types/address.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
+#include "engine/types/observer.h"
 #include "engine/wire/message.h"
 #include "engine/wire/outbox.h"
 #include "gtest/gtest.h"
@@ -345,6 +346,90 @@ TEST_F(BirthTest, TheOnlyFounderWaitsForNobody) {
   Birth alone = Make(1, {"n1"});
   Fire(alone, absl::Seconds(1));
   EXPECT_TRUE(alone.TakeFounding().has_value());
+}
+
+struct CountingObserver : Observer {
+  void Note(absl::string_view /*decision*/) override { ++notes; }
+  void Observe(const Observation& observation) override {
+    if (std::holds_alternative<FoundersDiffer>(observation)) ++other_lists;
+  }
+
+  int notes = 0;
+  int other_lists = 0;
+};
+
+TEST_F(BirthTest, ReportsAnotherListAndAnAttemptOnceEach) {
+  CountingObserver observer;
+  Birth joiner({}, Founder(4), SlowInstant(), Random(4), &observer);
+  Birth alone({"n1"}, Founder(1), SlowInstant(), Random(1), &observer);
+  Meet(joiner, 2);
+  alone.Meet(IdOf(4), AddressOf(4), "n4", Introduction({}));
+  EXPECT_EQ(observer.other_lists, 0);
+  for (const int second : {1, 2}) {
+    Meet(alone, 2);
+    Fire(alone, absl::Seconds(second));
+    EXPECT_EQ(observer.other_lists, 1);
+    EXPECT_EQ(observer.notes, 1);
+  }
+}
+
+TEST_F(BirthTest, NeitherANamesakeNorAStrangerCountsAsAFounder) {
+  Birth first = Make(1);
+  EXPECT_TRUE(first.MissesFounder(IdOf(2), "n2"));
+  EXPECT_FALSE(first.MissesFounder(IdOf(11), "n1"));
+  EXPECT_FALSE(first.MissesFounder(IdOf(4), "n4"));
+  Meet(first, 1, /*id=*/11);
+  for (const uint64_t number : {2U, 3U, 4U}) Meet(first, number);
+  EXPECT_EQ(Fire(first, absl::Seconds(1)).size(), 2U);
+}
+
+TEST_F(BirthTest, ANodeOutsideTheListTakesNoPart) {
+  Birth stranger = Make(4, {"n1"});
+  EXPECT_FALSE(stranger.MissesFounder(IdOf(1), "n1"));
+  PushPull introduction = Introduction({"n1"});
+  introduction.is_lost = true;
+  stranger.Meet(IdOf(1), AddressOf(1), "n1", introduction);
+  EXPECT_FALSE(stranger.hears_of_loss());
+  Fire(stranger, absl::Seconds(1));
+  EXPECT_FALSE(stranger.TakeFounding().has_value());
+}
+
+TEST_F(BirthTest, AKnownPredecessorImposesItsQuarantineOnAFirstStart) {
+  Birth alone = Make(1, {"n1"});
+  alone.NotePredecessor(3 * kSessionTtl);
+  Fire(alone, absl::Seconds(1));
+  EXPECT_EQ(alone.TakeFounding().value().quarantine, 3 * kSessionTtl);
+}
+
+TEST_F(BirthTest, RepeatsAnInvitationAtItsDeadlineUntilAFounderIsGone) {
+  Birth first = Make(1);
+  Meet(first, 2, /*id=*/22);
+  Meet(first, 3);
+  const BirthInvitation invitation = Fire(first, absl::Seconds(1)).at(0);
+  EXPECT_EQ(invitation.voters.back().id, IdOf(22)) << "ordered by id";
+  EXPECT_TRUE(Fire(first, absl::Seconds(1)).empty());
+  ASSERT_LT(first.NextDeadline(), At(Birth::Patience()));
+  EXPECT_EQ(Fire(first, first.NextDeadline() - At({})).size(), 2U);
+  first.Forget(IdOf(3));
+  Fire(first, Birth::Patience());
+  first.Receive(IdOf(2), {.cluster = invitation.cluster});
+  EXPECT_TRUE(first.agreed_to().IsNone());
+}
+
+TEST_F(BirthTest, AnInviterThatAcceptsAnInvitationDropsItsOwn) {
+  Birth::Self self = Founder(1);
+  self.may_begin_with_most = true;
+  Birth first = Make(self);
+  Meet(first, 2);
+  Meet(first, 3);
+  const ClusterId own = Fire(first, {}).at(0).cluster;
+  ASSERT_TRUE(Accepts(first, 2, InvitationTo(kX, 1)));
+  first.Receive(IdOf(2), {.cluster = own});
+  first.Receive(IdOf(3), {.cluster = own});
+  EXPECT_FALSE(first.TakeFounding().has_value());
+  EXPECT_TRUE(Fire(first, Birth::Patience() / 2).empty());
+  EXPECT_EQ(first.agreed_to(), kX);
+  EXPECT_EQ(first.NextDeadline(), At(Birth::Patience()));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/types/ids.h"
+#include "engine/types/limits.h"
 #include "engine/types/memory.h"
 #include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
@@ -204,6 +205,40 @@ TEST(LossProofTest, AllFoundersAreEnoughWhileNobodyElseEverVoted) {
           .MeetsFounder("n2", other)
           .MeetsFounder("n3", {.founders = founders, .sought = kCluster})
           .Proves());
+}
+
+TEST(LossProofTest, KeepsTheLongestQuarantineAndTheHighestValidToken) {
+  LossProof proof(kCluster, {}, "n1", {});
+  PushPull introduction = {.sought = kCluster};
+  introduction.session_ttl_max = absl::Seconds(30);
+  introduction.token_base = FencingToken(99);
+  proof.Observe(Id(2), "n2", introduction);
+  introduction.session_ttl_max = absl::Seconds(10);
+  introduction.token_base = FencingToken(limits::kTokenFloorMax + 1);
+  proof.Observe(Id(3), "n3", introduction);
+  EXPECT_EQ(proof.quarantine(), absl::Seconds(30));
+  EXPECT_EQ(proof.tokens_seen(), FencingToken(99));
+}
+
+TEST(LossProofTest, WithoutAClusterNothingIsCollected) {
+  LossProof proof;
+  proof.Observe(Id(2), "n2", {.session_ttl_max = absl::Seconds(30)});
+  EXPECT_EQ(proof.quarantine(), absl::ZeroDuration());
+  EXPECT_EQ(proof.Find(Votes(1, 1, 1, {1})).voters, 0U);
+}
+
+TEST(LossProofTest, AFullProofStillUpdatesAProcessThatItKnows) {
+  Seeker seeker(Votes(1, 1, 1, {1, 2, 3}));
+  for (uint64_t id = 100; id < 200; ++id)
+    seeker.Meets(id, Votes(id, 1, 1, {1, 2, 3}));
+  EXPECT_TRUE(seeker.Meets(100, Votes(2, 1, 1, {1, 2, 3})).Proves());
+}
+
+TEST(LossProofTest, ProcessesThatNeverVotedDisplaceNoRecord) {
+  Seeker seeker(Votes(1, 1, 1, {1, 2, 3}));
+  seeker.Meets(2, Votes(2, 0, 0, {}));
+  for (uint64_t id = 100; id < 200; ++id) seeker.Meets(id, Votes(id, 0, 0, {}));
+  EXPECT_TRUE(seeker.Proves());
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "engine/types/command.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
+#include "engine/types/limits.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"
 
@@ -177,6 +178,78 @@ TEST(MergeTest, RemembersFewClusters) {
     merge.NoteMet({.high = 1, .low = i}, {.met = At(absl::ZeroDuration())});
   }
   EXPECT_EQ(merge.contacts().size(), Merge::kContactsMax);
+}
+
+TEST(MergeTest, WhatIsAtStakeDecidesBeforeSize) {
+  using Stake = ClusterUse::Stake;
+  const struct {
+    Stake own;
+    uint8_t voters;
+    Stake other;
+    bool gives_way;
+  } cases[] = {
+      {Stake::kAbandoned, 5, Stake::kRanked, true},
+      {Stake::kRanked, 1, Stake::kAbandoned, false},
+      {Stake::kProtected, 1, Stake::kRanked, false},
+      {Stake::kSuccessor, 1, Stake::kRanked, false},
+      {Stake::kNothing, 5, Stake::kProtected, true},
+      {Stake::kRanked, 5, Stake::kProtected, false},
+      {Stake::kNothing, 5, Stake::kRanked, false},
+  };
+  for (const auto& c : cases) {
+    EXPECT_EQ(Merge::GivesWay({kA, c.voters, {.stake = c.own}},
+                              {kB, 3, {.stake = c.other}}),
+              c.gives_way)
+        << "case " << &c - cases;
+  }
+}
+
+TEST(MergeTest, AKnownClusterIsRefreshedInAFullListAndKeepsItsAddress) {
+  Merge merge;
+  for (uint64_t i = 1; i <= Merge::kContactsMax; ++i)
+    merge.NoteMet({1, i}, {.address = kThere, .met = At({})});
+  merge.NoteMet(kA, {.is_of_ours = true, .met = At(absl::Seconds(1))});
+  EXPECT_EQ(merge.contacts().at(kA).met, At(absl::Seconds(1)));
+  EXPECT_EQ(merge.contacts().at(kA).address, kThere);
+}
+
+TEST(MergeTest, AClusterThatDoesNotMergeIsGoneWhenAnotherHasItsAddress) {
+  Merge merge;
+  merge.NoteMet(kA, {.address = kThere, .met = At({}), .merges = false});
+  merge.NoteMemberAt(Address::V4(10, 0, 0, 3, 7946));
+  EXPECT_TRUE(merge.TakeGone(At({})).empty());
+  merge.NoteMet(kB, {.address = kThere, .met = At({})});
+  EXPECT_EQ(merge.TakeGone(At({})), std::vector{kA});
+  merge.NoteMemberAt(kThere);
+  EXPECT_TRUE(merge.TakeGone(At({})).empty());
+}
+
+TEST(MergeTest, AsksAndBelievesOnlyAClusterThatItRemembers) {
+  Leader guest{.cluster = kA, .voters = 1};
+  EXPECT_FALSE(guest.Ask(kB, 1).has_value());
+  guest.Meet(kB);
+  EXPECT_TRUE(guest.Ask(kB, 2).has_value());
+  EXPECT_FALSE(guest.Ask(kB, 3).has_value()) << "an answer may still come";
+  const SlowInstant later = At(Merge::Memory());
+  EXPECT_TRUE(guest.merge.Ask(later, guest.standing(), kB, 4).has_value());
+  guest.merge.TakeGone(later);
+  EXPECT_FALSE(guest.merge.HasAsked(later, {.host = kB, .number = 4}));
+}
+
+TEST(MergeTest, WelcomesALimitedNumberOfGuestsWithRisingNumbers) {
+  Merge merge;
+  const Merge::Standing host = {.cluster = kA, .voters = 3};
+  EXPECT_FALSE(merge
+                   .Receive(host, MergeQuestion{.guest = kB,
+                                                .welcome = limits::kWelcomeMax})
+                   .has_value());
+  for (uint64_t i = 1; i <= Merge::kContactsMax; ++i) {
+    EXPECT_EQ(
+        merge.Receive(host, MergeQuestion{.guest = {2, i}}).value().number, i);
+  }
+  EXPECT_FALSE(merge.Receive(host, MergeQuestion{.guest = kB}).has_value());
+  merge.StopLeading();
+  EXPECT_FALSE(merge.has_guests());
 }
 
 }  // namespace

@@ -1,11 +1,13 @@
 #include "engine/birth/witness.h"
 
 #include <cstdint>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "engine/types/address.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
+#include "engine/types/limits.h"
 #include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"
@@ -76,6 +78,46 @@ TEST(WitnessTest, DoubtEndsWithTheAnswersOrSomeTimeAfterTheQuestions) {
   EXPECT_TRUE(witness.IsInDoubt(asked)) << "it was not meant";
   Send(Witness(), kTwo, witness, kOne);
   EXPECT_FALSE(witness.IsInDoubt(asked));
+}
+
+TEST(WitnessTest, SavesTheLatestOfEachVoterOnce) {
+  const Configuration joint = {.voters = {{kOne}, {kTwo}},
+                               .outgoing = {{kOne}}};
+  Witness witness;
+  for (const uint64_t starts : {2U, 3U}) {
+    const Witness sender = Process(starts, At(starts, 1));
+    Send(sender, kOne, witness, kTwo);
+    const Witnessed latest = {kOne, sender.process(), At(starts, 1)};
+    EXPECT_EQ(witness.NoteOrdered(SaveId(2 * starts), {}, joint),
+              std::vector{latest});
+    EXPECT_TRUE(witness.NoteOrdered(SaveId(2 * starts + 1), {}, joint).empty());
+  }
+}
+
+TEST(WitnessTest, RemembersOthersUnderANewId) {
+  Witness witness;
+  Send(Process(3, {}), kOne, witness, kTwo);
+  witness.StartOver();
+  EXPECT_EQ(Send(Process(2, {}), kOne, witness, {1, 3}),
+            Verdict::kSenderIsOutdated);
+}
+
+TEST(WitnessTest, ForgetsFormerMembersWhenItIsFull) {
+  Witness witness;
+  for (uint64_t i = 1; i <= limits::kMembersMax + 1; ++i) {
+    witness.Hear({.from = {1, i}, .from_process = Witness::ProcessNumber(3, 0)},
+                 [](NodeId id) { return id == kOne; });
+  }
+  EXPECT_EQ(Send(Process(2, {}), kOne, witness, {2, 1}),
+            Verdict::kSenderIsOutdated);
+  EXPECT_EQ(Send(Process(2, {}), kTwo, witness, {2, 1}), Verdict::kCurrent);
+}
+
+TEST(WitnessTest, PatienceBeginsOnlyWhenThereIsAVoterToAsk) {
+  Witness witness;
+  EXPECT_TRUE(witness.TakeUnasked({}, absl::Seconds(1)).empty());
+  witness.Await({{.id = kTwo}});
+  EXPECT_EQ(witness.TakeUnasked({}, absl::Seconds(1)).size(), 1U);
 }
 
 }  // namespace
