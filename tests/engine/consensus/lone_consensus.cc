@@ -17,11 +17,13 @@ ConsensusOptions LoneConsensus::Options() {
   return options;
 }
 
-LoneConsensus::LoneConsensus(uint64_t node, ConsensusOptions options)
-    : node_(node), options_(options), machine_(Make()) {}
+LoneConsensus::LoneConsensus(uint64_t node, ConsensusOptions options,
+                             Observer* observer)
+    : node_(node), options_(options), observer_(observer), machine_(Make()) {}
 
 Consensus LoneConsensus::Make() {
-  Consensus machine(options_, IdOf(node_), Random(++restarts_), now_, nullptr);
+  Consensus machine(options_, IdOf(node_), Random(++restarts_), now_,
+                    observer_);
   machine.SetOpening("opening");
   return machine;
 }

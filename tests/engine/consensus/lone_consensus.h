@@ -16,6 +16,7 @@
 #include "engine/types/action.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
+#include "engine/types/observer.h"
 #include "engine/types/options.h"
 #include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
@@ -31,7 +32,8 @@ class LoneConsensus {
   static ConsensusOptions Options();
 
   explicit LoneConsensus(uint64_t node = 1,
-                         ConsensusOptions options = Options());
+                         ConsensusOptions options = Options(),
+                         Observer* observer = nullptr);
 
   Consensus& machine() { return machine_; }
   const Consensus& machine() const { return machine_; }
@@ -112,6 +114,7 @@ class LoneConsensus {
 
   uint64_t node_;
   ConsensusOptions options_;
+  Observer* observer_;  // not owned; may be null
   uint64_t restarts_ = 0;
   SlowInstant now_ = SlowInstant() + absl::Hours(1);
   Consensus machine_;
