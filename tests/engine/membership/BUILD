@@ -3,6 +3,7 @@ load("//tools/build:room_tests.bzl", "room_tests")
 room_tests(
     name = "tests",
     helpers = [
+        "lone_member.h",
         "membership_network.cc",
         "membership_network.h",
     ],

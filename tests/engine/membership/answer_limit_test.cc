@@ -32,5 +32,13 @@ TEST(AnswerLimitTest, RemembersABoundedNumberOfPeers) {
   EXPECT_TRUE(limit.Allow(AtMs(1000), Id(AnswerLimit::kMax)));
 }
 
+TEST(AnswerLimitTest, AllowsSixteenStrangersEveryTwoSeconds) {
+  AnswerLimit limit;
+  for (const int64_t start : {0, 2000, 4000}) {
+    for (int i = 0; i < 16; ++i) EXPECT_TRUE(limit.AllowStranger(AtMs(start)));
+    EXPECT_FALSE(limit.AllowStranger(AtMs(start + 1999)));
+  }
+}
+
 }  // namespace
 }  // namespace cachalot

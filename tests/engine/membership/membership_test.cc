@@ -26,117 +26,14 @@
 #include "engine/wire/message.h"
 #include "engine/wire/outbox.h"
 #include "gtest/gtest.h"
+#include "tests/engine/membership/lone_member.h"
 
 // One member and what it is sent. Several are in members_test.cc.
 
 namespace cachalot {
 namespace {
 
-using Channel = Outgoing::Channel;
-
-constexpr MemberState kAlive = MemberState::kAlive;
-constexpr MemberState kSuspect = MemberState::kSuspect;
-constexpr MemberState kFailed = MemberState::kFailed;
-constexpr MemberState kLeft = MemberState::kLeft;
-
-NodeId Id(uint64_t number) { return {.high = 0, .low = number}; }
-
-Address AddressOf(uint64_t number) {
-  const auto high = static_cast<uint8_t>(number >> 8);
-  return Address::V4(10, 0, high, static_cast<uint8_t>(number), 7946);
-}
-
-MemberFact Fact(uint64_t number, MemberState state, uint64_t incarnation = 0) {
-  return {.id = Id(number),
-          .address = AddressOf(number),
-          .name = absl::StrCat("n", number),
-          .incarnation = incarnation,
-          .state = state};
-}
-
-// Member 1, spoken to by hand.
-class OneMember : public testing::Test, protected Observer {
- protected:
-  OneMember() : member_(Make({})) {}
-
-  Membership Make(std::vector<Address> seeds) {
-    return Membership(options_, Id(1), AddressOf(1), "n1", std::move(seeds),
-                      Random(7), now_, this);
-  }
-
-  std::vector<Outgoing> Hear(uint64_t from, const MembershipMessage& message) {
-    Outbox out;
-    // On the channel that honest members choose.
-    const auto* ping = std::get_if<Ping>(&message);
-    const bool on_stream = std::holds_alternative<PushPull>(message) ||
-                           (ping != nullptr && IsOnStream(ping->probe));
-    const Origin origin = {.source = AddressOf(from),
-                           .claimed = AddressOf(from),
-                           .on_stream = on_stream};
-    member_.Receive(now_, Id(from), origin, message, out);
-    member_.CheckInvariants();
-    EXPECT_GT(member_.NextDeadline(), now_);
-    return out.sends;
-  }
-
-  std::vector<Outgoing> HearFacts(uint64_t from,
-                                  std::vector<MemberFact> facts) {
-    return Hear(from, Gossip{.facts = std::move(facts)});
-  }
-
-  // Runs the timers for `time` and returns what was sent.
-  std::vector<Outgoing> Wait(absl::Duration time) {
-    Outbox out;
-    const SlowInstant end = now_ + time;
-    while (member_.NextDeadline() <= end) {
-      now_ = member_.NextDeadline();
-      member_.FireTimers(now_, out);
-      member_.CheckInvariants();
-      EXPECT_GT(member_.NextDeadline(), now_);
-    }
-    now_ = end;
-    return out.sends;
-  }
-
-  // A member shows that it exists.
-  void Prove(uint64_t number) {
-    Hear(number, Ping{.probe = kStreamBit, .facts = {Fact(number, kAlive)}});
-  }
-  bool IsProven(uint64_t number) const {
-    return member_.ProvenSince(Id(number)) != SlowInstant::Never();
-  }
-
-  std::optional<MemberState> Belief(uint64_t number) const {
-    const auto found = member_.others().find(Id(number));
-    if (found == member_.others().end()) return std::nullopt;
-    return found->second.state;
-  }
-
-  bool WasNoted(absl::string_view note) const {
-    return absl::c_linear_search(notes_, note);
-  }
-
-  void Note(absl::string_view decision) override {
-    notes_.emplace_back(decision);
-  }
-
-  MembershipOptions options_ = {.reap_after = absl::Minutes(5)};
-  std::vector<std::string> notes_;
-  SlowInstant now_ = SlowInstant::FromNanoseconds(1'000'000'000);
-  Membership member_;
-};
-
-// The messages of one kind among `sends`, with where they go.
-template <typename Kind>
-std::vector<std::pair<Outgoing, Kind>> Only(
-    const std::vector<Outgoing>& sends) {
-  std::vector<std::pair<Outgoing, Kind>> found;
-  for (const Outgoing& send : sends) {
-    const Kind* message = std::get_if<Kind>(&send.message);
-    if (message != nullptr) found.emplace_back(send, *message);
-  }
-  return found;
-}
+class OneMember : public LoneMemberTest {};
 
 // Whatever a member says on a stream shows that somebody is heard again.
 TEST_F(OneMember, IsolationEndsByAnyMessage) {
