@@ -89,5 +89,81 @@ TEST_F(AdminRequestsTest, AnOlderLeaderDoesNotFinalizeAnUpgrade) {
                   .text.ends_with("upgrade them first: n1"));
 }
 
+TEST_F(AdminRequestsTest, ARefusalNamesTheMemberAsWellAsItCan) {
+  Meet({2, 4});
+  Lead({2, 3});
+  answering_ = {2};
+  Replicate(absl::Seconds(1));
+  EXPECT_EQ(Await({.what = TransferLeaderRequest{Id(4)}}).text,
+            "n4 (" + Id(4).ToShortString() + ") is not a voter");
+  EXPECT_EQ(Await({.what = TransferLeaderRequest{Id(3)}}).text,
+            Id(3).ToShortString() + " does not answer the leader");
+}
+
+TEST_F(AdminRequestsTest, TheOnlyVoterHasNoSuccessor) {
+  Lead();
+  EXPECT_EQ(Await({.what = TransferLeaderRequest{.from = kSelf}}).text,
+            "n1 (" + kSelf.ToShortString() + ") is the only voter");
+}
+
+TEST_F(AdminRequestsTest, ALongRefusalIsCutToTheLimit) {
+  for (int n = 100; n < 150; ++n)
+    Meet({n}, Announced({.features = kFeaturesOfRelease091}));
+  Lead();
+  EXPECT_EQ(Await({.what = FinalizeUpgradeRequest()}).text.size(),
+            limits::kReasonBytesMax);
+}
+
+TEST_F(AdminRequestsTest, ASilentVoterPreventsFinalization) {
+  Meet({2, 3});
+  Lead({2, 3});
+  answering_ = {2};
+  EXPECT_TRUE(Await({.what = FinalizeUpgradeRequest()})
+                  .text.ends_with("start or kick them first: n3"));
+}
+
+TEST_F(AdminRequestsTest, ASuccessorConfirmsAHandoverAfterItsFirstCommit) {
+  Follow({1, 2, 3});
+  Receive(2, TimeoutNow{Term(1)});
+  Save();
+  Receive(2, VoteReply{Term(2), true});
+  admin_.AddOrder(core_, kOther, {.what = TransferLeaderRequest{kSelf}});
+  admin_.FireOrders(core_);
+  EXPECT_TRUE(TakeSent<Replies>().empty());
+  Save();
+  Receive(2, AppendReply{Term(2), true, core_.consensus.last_index()});
+  admin_.FireOrders(core_);
+  EXPECT_EQ(TakeSent<Replies>().at(0).reads.at(0).term, Term(2));
+}
+
+TEST_F(AdminRequestsTest, AHandoverWaitsForAChangeOfTheConfiguration) {
+  Meet({2, 3});
+  Lead({2, 3});
+  core_.consensus.AllowSessions(now(), absl::Minutes(1));
+  admin_.AddOrder(core_, kOther, {.what = TransferLeaderRequest{Id(3)}});
+  admin_.FireOrders(core_);
+  EXPECT_FALSE(core_.consensus.is_handing_over());
+  Commit();
+  admin_.FireOrders(core_);
+  EXPECT_TRUE(core_.consensus.is_handing_over());
+}
+
+TEST_F(AdminRequestsTest, AKickIsAnsweredWhenItIsCommittedAndApplied) {
+  const auto is_answered = [this] {
+    admin_.FireOrders(core_);
+    return !TakeSent<Replies>().empty();
+  };
+  Meet({4});
+  Lead();
+  admin_.AddOrder(core_, kOther, {.what = KickRequest{Id(4)}});
+  admin_.FireOrders(core_);
+  EXPECT_FALSE(is_answered());
+  Save();
+  ASSERT_TRUE(core_.consensus.configuration_settled());
+  EXPECT_FALSE(is_answered());
+  Commit();
+  EXPECT_TRUE(is_answered());
+}
+
 }  // namespace
 }  // namespace cachalot

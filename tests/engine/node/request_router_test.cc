@@ -213,5 +213,177 @@ TEST_F(RequestRouterTest, AFullTurnTellsTheNextSenderToBackOff) {
   EXPECT_TRUE(TakeSent<Redirect>().at(0).busy);
 }
 
+TEST_F(RequestRouterTest, ForwardsCommandsInAsFewPartsAsTheirSizesAllow) {
+  const auto parts = [this](size_t part_bytes) {
+    core_.options.consensus.portions.entry_bytes =
+        static_cast<uint32_t>(part_bytes);
+    std::vector<LockCommand> commands(5, KeepAlive());
+    router_.Submit(core_, commands);
+    router_.FlushRequests(core_);
+    std::string sizes;
+    for (const Forward& sent : TakeSent<Forward>())
+      sizes += std::to_string(sent.commands.size());
+    return sizes;
+  };
+  Follow({1, 2, 3});
+  const size_t bytes = EncodedSizeMax(LockCommand(KeepAlive()));
+  EXPECT_EQ(parts(5 * bytes), "5");
+  EXPECT_EQ(parts(2 * bytes), "221");
+  EXPECT_EQ(parts(bytes - 1), "11111");
+}
+
+TEST_F(RequestRouterTest, AcceptsAnswersOfTheLastSixteenLeadersThatItAsked) {
+  const auto ask = [this](int leader) {
+    Receive(leader, Append{.term = core_.consensus.term().Next()});
+    router_.ForwardRead({});
+    router_.FlushRequests(core_);
+  };
+  Join();
+  for (int leader = 2; leader <= 17; ++leader) ask(leader);
+  ask(17);
+  router_.OnReplies(core_, Id(2), {}, /*is_relayed=*/false);
+  EXPECT_EQ(core_.stats.unasked, 0);
+  ask(18);
+  router_.OnReplies(core_, Id(2), {}, /*is_relayed=*/false);
+  EXPECT_EQ(core_.stats.unasked, 1);
+}
+
+// B7 of engine/birth/README.md.
+TEST_F(RequestRouterTest, OnlyAStoredLogRaisesTheTokensWithEachSession) {
+  Lead();
+  Pass(absl::Seconds(1));
+  OpenSession open = {.session = {kOther, 1}, .ttl = absl::Seconds(5)};
+  router_.Propose(open);
+  EXPECT_EQ(FlushEntry(), EncodeCommands({open}));
+  core_.options.keeps_log = true;
+  router_.Propose(open);
+  open.token_floor =
+      FencingToken(core_.WallClock(core_.now.fast) + core_.token_lead);
+  EXPECT_EQ(FlushEntry(), EncodeCommands({open}));
+}
+
+TEST_F(RequestRouterTest, ASharedRenewalNeedsItsFeature) {
+  Lead();
+  Renew renew;
+  renew.shared.Make().number = 1;
+  router_.Propose(renew);
+  EXPECT_EQ(FlushEntry(), EncodeCommands({Renew()}));
+  core_.consensus.EnableFeatures(now(), kAllFeatures);
+  router_.Propose(renew);
+  EXPECT_EQ(FlushEntry(), EncodeCommands({renew}));
+}
+
+TEST_F(RequestRouterTest, IntroducesOnlyAFailedMemberBeforeItsKick) {
+  Follow({1, 2, 3});
+  Meet({3});
+  HearOf(Fact(4, MemberState::kFailed));
+  for (const int member : {3, 4, 5})
+    router_.ForwardRead({.what = KickRequest{Id(member)}});
+  router_.FlushRequests(core_);
+  const std::vector<Gossip> sent = TakeSent<Gossip>();
+  ASSERT_EQ(sent.size(), 1);
+  EXPECT_EQ(sent[0].facts.at(0).id, Id(4));
+}
+
+TEST_F(RequestRouterTest, AsksAgainWhenTheLogConfirmsAGuess) {
+  Join();
+  Meet({2});
+  core_.client.Join(core_.now.fast, FencingToken());
+  router_.UpdateLeader(core_);
+  core_.client.Take();
+  Pass(absl::Milliseconds(50));
+  Follow({1, 2, 3});
+  router_.UpdateLeader(core_);
+  EXPECT_TRUE(core_.client.has_output());
+}
+
+TEST_F(RequestRouterTest, RepliesAboutASessionNameTheEnabledFeatures) {
+  Lead({}, {.features = kAllFeatures});
+  for (const Reply::Kind kind : {Reply::Kind::kOpened, Reply::Kind::kKept}) {
+    router_.Deliver(core_, {Reply{.kind = kind, .session = {kOther, 1}}});
+    router_.FlushReplies(core_);
+    EXPECT_EQ(TakeSent<Replies>().at(0).replies.at(0).features, kAllFeatures);
+  }
+}
+
+TEST_F(RequestRouterTest, AReplyOfItsOwnTableEndsTheWaitOfALeader) {
+  Lead();
+  std::vector<LockCommand> commands = {KeepAlive{{kSelf, 1}}};
+  router_.Submit(core_, commands);
+  EXPECT_EQ(router_.unanswered_since(), now());
+  router_.Deliver(core_, {Reply{.session = {kSelf, 1}}});
+  EXPECT_EQ(router_.unanswered_since(), kNever);
+}
+
+TEST_F(RequestRouterTest, ARedirectProvesThePathButDoesNotOverruleTheLog) {
+  Follow({1, 2, 3});
+  router_.UpdateLeader(core_);
+  router_.ForwardRead({});
+  router_.FlushRequests(core_);
+  router_.OnRedirect(core_, kOther, {.leader = Id(3)}, /*is_relayed=*/false);
+  EXPECT_EQ(router_.NextDeadline(core_), kNever);
+  EXPECT_EQ(router_.path().leader(), kOther);
+}
+
+TEST_F(RequestRouterTest, ALeaderHasNoPathToItself) {
+  Lead();
+  router_.UpdateLeader(core_);
+  EXPECT_TRUE(router_.path().leader().IsNone());
+}
+
+TEST_F(RequestRouterTest, AFormerLeaderDropsItsProposals) {
+  Lead({2, 3});
+  router_.Propose(KeepAlive());
+  Receive(2, Append{.term = Term(2)});
+  router_.FlushRequests(core_);
+  EXPECT_FALSE(router_.NeedsFlush(core_));
+  EXPECT_TRUE(TakeSent<Forward>().empty());
+}
+
+// Rule 32 of engine/consensus/README.md.
+TEST_F(RequestRouterTest, OnlyKeepAlivesWaitForTheHeartbeat) {
+  core_.options.consensus.portions.many_sessions = 1;
+  Lead();
+  OpenSessionOf(kOther, absl::Seconds(10));
+  Commit();
+  const LogIndex before = core_.consensus.last_index();
+  router_.Propose(KeepAlive());
+  router_.FlushRequests(core_);
+  EXPECT_EQ(core_.consensus.last_index(), before);
+  router_.FlushKeepAlives(core_);
+  EXPECT_EQ(core_.consensus.last_index(), before.Next());
+  router_.Propose(Release());
+  router_.FlushKeepAlives(core_);
+  router_.Propose(KeepAlive());
+  EXPECT_EQ(FlushEntry(), EncodeCommands({Release(), KeepAlive()}));
+}
+
+TEST_F(RequestRouterTest, DropsALongerSessionWhileTheConfigurationChanges) {
+  Lead();
+  core_.consensus.AllowSessions(now(), absl::Minutes(1));
+  const OpenSession allowed = {.ttl = absl::Minutes(1)};
+  router_.Propose(OpenSession{.ttl = absl::Minutes(2)});
+  router_.Propose(allowed);
+  EXPECT_EQ(FlushEntry(), EncodeCommands({allowed}));
+}
+
+// Another leader may have replaced the entry in between.
+TEST_F(RequestRouterTest, ACommandOfAnEarlierTermIsNotPending) {
+  Lead({2, 3});
+  std::vector<LockCommand> commands = {Release{{kOther, 1}, Sequence(1)}};
+  OpenSessionOf(kOther, absl::Seconds(10));
+  Pass(core_.options.lease.retry_min);
+  core_.consensus.Propose(now(), EncodeCommands(commands));
+  PendingCommands pending;
+  pending.NoteAppended(core_, commands);
+  Receive(2, Append{.term = Term(2)});
+  Receive(2, TimeoutNow{Term(2)});
+  Save();
+  Receive(2, VoteReply{Term(3), true});
+  ASSERT_TRUE(core_.consensus.leads());
+  pending.DropCopies(core_, commands);
+  EXPECT_EQ(commands.size(), 1);
+}
+
 }  // namespace
 }  // namespace cachalot
