@@ -22,6 +22,13 @@ class LeaderDutiesTest : public PartTest {
     return core_.table().session_count();
   }
 
+  void ProposeUpgradeHold() {
+    core_.consensus.Propose(
+        now(),
+        EncodeCommands({RestoreValues{
+            .source = 1, .total = 1, .values = {{kUpgradeHoldKey, "held"}}}}));
+  }
+
   LeaderDuties duties_{core_.now.slow};
 };
 
@@ -171,6 +178,117 @@ TEST_F(LeaderDutiesTest, TheUpgradeStatusOfALargeClusterListsVotersFirst) {
   ASSERT_EQ(status.older.size(), UpgradeStatus::kMembersMax);
   EXPECT_EQ(status.members[2].name + status.members[3].name, "n60n11");
   EXPECT_EQ(status.older[0] + status.older[2], "n11n13");
+  EXPECT_EQ(status.state, UpgradeStatus::State::kUnknown);
+}
+
+TEST_F(LeaderDutiesTest, LeavesExpiriesToItsSuccessorDuringAHandover) {
+  Lead({2, 3});
+  OpenSessionOf(kOther, absl::Seconds(1));
+  Replicate(absl::Seconds(2));
+  core_.consensus.TransferTo(now(), kOther, core_.out);
+  duties_.ProposeExpiry(core_);
+  EXPECT_TRUE(Observed<ExpiryProposed>().empty());
+}
+
+TEST_F(LeaderDutiesTest, ReportsAFailingVoterAtItsNextReview) {
+  Lead({2, 3}, {.features = kAllFeatures});
+  answering_ = {2};
+  Replicate(absl::Seconds(2));
+  Review();
+  ASSERT_EQ(core_.roster.FailingBy(kSelf).size(), 1);
+  EXPECT_EQ(core_.roster.FailingBy(kSelf)[0], Id(3));
+  answering_ = {2, 3};
+  Commit();
+  duties_.ReviewVoters(core_);
+  EXPECT_EQ(core_.roster.FailingBy(kSelf).size(), 1) << "no review is due";
+  Review();
+  EXPECT_TRUE(core_.roster.FailingBy(kSelf).empty());
+}
+
+TEST_F(LeaderDutiesTest, AFollowerKeepsTheReportOfItsLeader) {
+  Follow({1, 2, 3});
+  core_.roster.Report(kOther, {Id(3)});
+  duties_.ReviewVoters(core_);
+  EXPECT_EQ(core_.roster.FailingBy(kOther).size(), 1);
+}
+
+TEST_F(LeaderDutiesTest, ALeaderWithoutLearnersIntroducesNobodyWhenItLeaves) {
+  Lead({2, 3});
+  core_.consensus.ChangeVoters(now(), Voters({2, 3}));
+  duties_.ReviewVoters(core_);
+  EXPECT_EQ(TakeReceivers<Gossip>(), "");
+}
+
+TEST_F(LeaderDutiesTest, AFounderImposesNoValidityLimitLater) {
+  Lead({}, {.features = kAllFeatures});
+  core_.options.memory.emplace();
+  core_.options.is_own_seed = true;
+  core_.options.validity_max = absl::Seconds(20);
+  EXPECT_EQ(Review().validity_max, absl::ZeroDuration());
+}
+
+TEST_F(LeaderDutiesTest, AMissingFounderDoesNotDelayTheFeatures) {
+  Meet({2});
+  Lead({2, 3}, {.is_new = true});
+  answering_ = {2};
+  core_.consensus.MoveVoters(
+      now(), {{kSelf, At(1)}, {kOther, At(2)}, {Id(3), Address()}});
+  EXPECT_EQ(Review().features, kAllFeatures);
+}
+
+TEST_F(LeaderDutiesTest, AHoldThatIsCommittedAtTheLastMomentCancelsAnUpgrade) {
+  core_.options.finalize_after = absl::Seconds(1);
+  Lead({}, {.features = kFeaturesOfRelease0100});
+  Review();
+  Replicate(absl::Seconds(2));
+  ProposeUpgradeHold();
+  Save();
+  duties_.ReviewVoters(core_);
+  EXPECT_TRUE(Review().finalize_at == ClusterTime());
+  EXPECT_EQ(Review().features, kFeaturesOfRelease0100);
+}
+
+TEST_F(LeaderDutiesTest, ALeaderWithoutNewFeaturesCancelsTheWaitingPeriod) {
+  Lead({}, {.features = kFeaturesOfRelease0100});
+  ASSERT_TRUE(Review().finalize_at != ClusterTime());
+  core_.options.features = kFeaturesOfRelease0100;
+  EXPECT_TRUE(Review().finalize_at == ClusterTime());
+}
+
+// That leader may have run an older release.
+TEST_F(LeaderDutiesTest, AWaitingPeriodThatTheLastLeaderDidNotConfirmEnds) {
+  Follow({1, 2, 3}, {.features = kFeaturesOfRelease0100,
+                     .finalize_at = ClusterTime() + absl::Hours(1)});
+  core_.consensus.SetOpening(
+      EncodeCommands({BeginTerm{.token_base = FencingToken(1)}}));
+  Receive(2, TimeoutNow{Term(1)});
+  Receive(2, VoteReply{Term(2), true});
+  answering_ = {2, 3};
+  Commit();
+  ASSERT_TRUE(core_.consensus.configuration().finalize_at != ClusterTime());
+  EXPECT_TRUE(Review().finalize_at == ClusterTime());
+}
+
+TEST_F(LeaderDutiesTest, TheUpgradeStatusSaysWhatTheUpgradeWaitsFor) {
+  using enum UpgradeStatus::State;
+  const auto status = [this] { return FindUpgradeStatus(core_, true); };
+  Lead({}, {.features = kFeaturesOfRelease0100});
+  EXPECT_EQ(status().state, kPending);
+  EXPECT_EQ(status().finalizes_in, core_.options.finalize_after);
+  ProposeUpgradeHold();
+  Commit();
+  EXPECT_EQ(status().state, kHeld);
+  Meet({2}, Announced({.features = kFeaturesOfRelease0100}));
+  EXPECT_EQ(status().state, kMixed);
+  EXPECT_TRUE(status().is_held);
+}
+
+TEST_F(LeaderDutiesTest, ALogWithoutATableShowsOnlyWhatIsPending) {
+  EXPECT_TRUE(FindUpgradeStatus(core_, false).pending.empty()) << "no log";
+  Follow({1, 2, 3});
+  LoseLeader();
+  const UpgradeStatus status = FindUpgradeStatus(core_, false);
+  EXPECT_FALSE(status.pending.empty());
   EXPECT_EQ(status.state, UpgradeStatus::State::kUnknown);
 }
 

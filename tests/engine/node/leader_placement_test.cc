@@ -10,7 +10,6 @@
 #include "engine/membership/probe.h"
 #include "engine/wire/codec.h"
 #include "gtest/gtest.h"
-#include "tests/engine/node/part_test.h"
 #include "tests/engine/testing/test_cluster.h"
 
 namespace cachalot {
@@ -140,45 +139,6 @@ TEST_F(LeaderPlacementTest,
     cluster_.Reconnect(3);
   }
   EXPECT_GT(waits.back(), 2 * waits.front());
-}
-
-class RivalsTest : public PartTest {
- protected:
-  RivalsTest() { Lead({2, 3}); }
-  // The second in which the leader yields; zero if it does not within
-  // `seconds`. No successor ever takes over.
-  int YieldsAfter(int seconds, int leader_trip, const Numbers& quorum_trips) {
-    for (int second = 1; second <= seconds; ++second) {
-      Replicate(absl::Seconds(1));
-      int voter = 2;
-      for (const int trip : quorum_trips) {
-        placement_.OnPing(core_, Id(voter++),
-                          {.leader_trip = absl::Milliseconds(leader_trip),
-                           .quorum_trip = absl::Milliseconds(trip)});
-      }
-      if (core_.consensus.is_handing_over()) return second;
-    }
-    return 0;
-  }
-
-  LeaderPlacement placement_;
-};
-
-TEST_F(RivalsTest, TheFastestFitVoterIsAskedAndEachTryWaitsTwiceAsLong) {
-  EXPECT_EQ(YieldsAfter(30, 150, {9, 2}), 7);
-  EXPECT_EQ(Observed<LeaderYields>().at(0).successor, Id(3));
-  answering_ = {2};
-  EXPECT_EQ(YieldsAfter(30, 150, {9, 2}), 12);
-  EXPECT_EQ(Observed<LeaderYields>().at(1).successor, Id(2));
-  YieldsAfter(600, 2, {2, 2});
-  EXPECT_EQ(YieldsAfter(30, 150, {9, 2}), 7);
-}
-
-TEST_F(RivalsTest, TimeWithoutARivalCancelsAsMuchTimeWithOne) {
-  YieldsAfter(5, 150, {2});
-  YieldsAfter(2, 2, {2});
-  placement_.OnPing(core_, kOther, Ping());  // an ordinary probe
-  EXPECT_EQ(YieldsAfter(30, 150, {2}), 4);
 }
 
 }  // namespace

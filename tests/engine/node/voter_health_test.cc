@@ -167,5 +167,21 @@ TEST_F(VoterHealthTest, AVoterLacksALogOnlyInAClusterWithDisks) {
   EXPECT_EQ(FindSurvival(core_).lacking_log_count(), 2);
 }
 
+TEST_F(VoterHealthTest, WithoutAQuorumNoFailureIsTolerated) {
+  Follow({1, 2, 3});
+  LoseLeader();
+  const Survival survival = FindSurvival(core_);
+  EXPECT_FALSE(survival.has_majority);
+  EXPECT_EQ(survival.deaths, 0);
+  EXPECT_EQ(survival.voters.at(2).address, At(3));
+}
+
+TEST_F(VoterHealthTest, AVoterIsNoCandidateForASecondVote) {
+  Meet({2, 3});
+  Lead({2, 3});
+  Replicate(2 * core_.options.consensus.promote_after);
+  EXPECT_EQ(Health().size(), 3);
+}
+
 }  // namespace
 }  // namespace cachalot
