@@ -110,5 +110,83 @@ TEST_F(ReplicaTest, ADamagedSnapshotMakesRoomForTheNextOne) {
   EXPECT_TRUE(core_.replica.TakeSnapshot(now(), core_.consensus, core_.out));
 }
 
+TEST_F(ReplicaTest, TheTableAtTheEndOfTheLogHasUncommittedEntries) {
+  Lead({2, 3});
+  core_.consensus.EnableFeatures(now(), kAllFeatures);
+  OpenSessionOf(kOther, absl::Seconds(5));
+  const LockTable ahead = core_.replica.TableAtEndOf(core_.consensus);
+  EXPECT_EQ(ahead.session_count(), 1);
+  EXPECT_EQ(core_.table().session_count(), 0);
+  EXPECT_NE(ahead.token_step(), core_.table().token_step());
+  Commit();
+  EXPECT_EQ(ahead.token_step(), core_.table().token_step());
+}
+
+TEST_F(ReplicaTest, ReportsWhichEntryBeginsATerm) {
+  Lead();
+  core_.consensus.Propose(
+      now(), EncodeCommands({BeginTerm{.token_base = FencingToken(1)}}));
+  OpenSessionOf(kOther, absl::Seconds(5));
+  Save();
+  EXPECT_TRUE(core_.replica.ApplyNext(core_.consensus).begins_term);
+  EXPECT_FALSE(core_.replica.ApplyNext(core_.consensus).begins_term);
+}
+
+// Opens a session that takes the locks "1" to "9".
+std::vector<LockCommand> NineLocks() {
+  const SessionId session = {{2, 2}, 1};
+  std::vector<LockCommand> commands = {
+      OpenSession{.session = session, .ttl = absl::Seconds(10)}};
+  for (uint64_t n = 1; n <= 9; ++n) {
+    commands.emplace_back(Acquire{.session = session,
+                                  .sequence = Sequence(n),
+                                  .key = std::to_string(n),
+                                  .ttl = absl::Seconds(10)});
+  }
+  return commands;
+}
+
+TEST_F(ReplicaTest, ReturnsEventsOnRequestUntilTheTableIsReplaced) {
+  Lead();
+  Apply(NineLocks());
+  const auto events = [this](bool with_events) {
+    return core_.replica
+        .GetLock({.key = "1", .with_events = with_events}, kCluster,
+                 core_.table().time())
+        .news.events.size();
+  };
+  EXPECT_EQ(events(false), 0);
+  EXPECT_EQ(events(true), 1);
+  core_.replica.Clear(now());
+  EXPECT_EQ(events(true), 0);
+}
+
+TEST_F(ReplicaTest, PausesBetweenTheSlicesOfItsOwnSnapshot) {
+  core_.options.consensus.portions.locks_per_slice = 1;
+  core_.options.consensus.compact_after_entries = 1;
+  core_.options.consensus.compact_keep_entries = 0;
+  core_ = NodeCore(core_.options, core_.now, core_.identity);
+  Lead();
+  Apply(NineLocks());
+  Replica& replica = core_.replica;
+  for (int step = 0; step < 30; ++step)
+    replica.FireSnapshot(now(), core_.consensus);
+  EXPECT_EQ(replica.NextDeadline(), now() + absl::Milliseconds(1));
+  for (int step = 0; step < 30; ++step) {
+    Pass(absl::Milliseconds(1));
+    replica.FireSnapshot(now(), core_.consensus);
+  }
+  EXPECT_EQ(replica.NextDeadline(), kNever);
+  EXPECT_FALSE(core_.consensus.wants_compaction());
+}
+
+TEST_F(ReplicaTest, TheTableOfARejectedSnapshotIsDestroyedInSlicesToo) {
+  SnapshotChunk misnumbered = SnapshotWith("a", LogIndex(9));
+  misnumbered.index = LogIndex(1);
+  Receive(2, misnumbered);
+  EXPECT_FALSE(core_.replica.TakeSnapshot(now(), core_.consensus, core_.out));
+  EXPECT_EQ(core_.replica.NextDeadline(), now());
+}
+
 }  // namespace
 }  // namespace cachalot

@@ -88,5 +88,34 @@ TEST_F(SenderTest, FrequentAndFullMessagesOmitWhatOthersCarry) {
   EXPECT_TRUE(hear(old, /*on_stream=*/true) == Profile{.keeps_log = true});
 }
 
+TEST_F(SenderTest, AnIntroductionDescribesTheCluster) {
+  const auto introduce = [this](bool is_led) {
+    return std::get<PushPull>(Wrap(PushPull{.is_led = is_led}).message);
+  };
+  Lead();
+  core_.options.cluster = "billing";
+  core_.AddPredecessor({kForeign, Id(9)});
+  const PushPull led = introduce(true);
+  EXPECT_EQ(led.cluster_name, "billing");
+  EXPECT_TRUE(led.predecessors == core_.predecessors);
+  EXPECT_TRUE(led.is_newcomer && led.has_opened);
+  const PushPull leaderless = introduce(false);
+  EXPECT_FALSE(leaderless.is_newcomer || leaderless.has_opened);
+}
+
+TEST_F(SenderTest, OnlyAppendsNameTheFailingVoters) {
+  core_.roster.Report(kSelf, {Id(3)});
+  EXPECT_TRUE(Wrap(Append()).failing == std::vector{Id(3)});
+  EXPECT_TRUE(Wrap(Ping()).failing.empty());
+}
+
+TEST_F(SenderTest, ADetourOverridesTheAddressOfARequest) {
+  Meet({3});
+  core_.detours.SetOwn(kOther, Id(3));
+  core_.out.Send({.to = kOther, .address = At(2), .message = LeaveIntent()});
+  sender_.Emit(core_, witness_, actions_);
+  EXPECT_EQ(std::get<SendFrame>(actions_.at(0)).to, At(3));
+}
+
 }  // namespace
 }  // namespace cachalot
