@@ -11,6 +11,8 @@ namespace {
 
 class SplitResolverTest : public PartTest {
  protected:
+  using enum ClusterUse::Stake;
+
   bool Meets(const PushPull& list, NodeId to = kSelf) {
     return resolver_.MeetOtherCluster(
         core_, monitor_, admission_,
@@ -32,6 +34,30 @@ class SplitResolverTest : public PartTest {
     router_.FlushRequests(core_);
     Commit();
     return resolver_.SettleMerge(core_);
+  }
+
+  // What this leader asks when a member has met `host`.
+  MergeQuestion Ask(ClusterId host = kForeign) {
+    Pass(Merge::AnswerPatience());
+    FromMember(3, ClusterMet{host, At(9)});
+    return TakeSent<MergeQuestion>().at(0);
+  }
+  // Whether an answer to a new question ends this cluster.
+  bool EndsFor(uint32_t voters, ClusterUse::Stake stake) {
+    FromMember(
+        3, MergeAnswer{
+               kCluster, kForeign, Ask().number, voters, 1, {.stake = stake}});
+    Settle();
+    return core_.ended.has_value();
+  }
+  // The other cluster, a small one, asks to end for this one.
+  void HearGuest(ClusterUse::Stake stake = kRanked) {
+    FromMember(3, MergeQuestion{.guest = kForeign,
+                                .host = kCluster,
+                                .use = {.age = 1, .stake = stake}});
+  }
+  const Merge::Contact& contact() const {
+    return resolver_.merge().contacts().at(kForeign);
   }
 
   QuorumMonitor monitor_{core_.options.consensus};
@@ -214,6 +240,156 @@ TEST_F(SplitResolverTest, ANewcomerOfOneOutageIsForgottenBeforeTheNext) {
   Settle();
   LoseLeader();
   EXPECT_TRUE(resolver_.FindNewcomer(core_).cluster.IsNone());
+}
+
+TEST_F(SplitResolverTest, ALeaderlessSuccessorDoesNotReturnToItsPredecessor) {
+  Join();
+  core_.AddPredecessor({kForeign});
+  EXPECT_FALSE(MeetLedCluster());
+}
+
+TEST_F(SplitResolverTest, ARefusedNewcomerIsNoSplit) {
+  core_.options.keeps_log = true;
+  Follow({1, 2, 3});
+  LoseLeader();
+  Meets({.is_led = true, .is_newcomer = true});
+  EXPECT_TRUE(Observed<SplitFound>().empty());
+}
+
+TEST_F(SplitResolverTest, ALeaderUsesTheLatestWayAndRemembersAProtection) {
+  Lead();
+  FromMember(2, ClusterMet{kForeign, At(8), /*is_protected=*/true});
+  Pass(absl::Seconds(1));
+  FromMember(3, ClusterMet{kForeign, At(9)});
+  EXPECT_EQ(contact().id, Id(3));
+  EXPECT_EQ(contact().address, At(9));
+  EXPECT_EQ(contact().met, now());
+  EXPECT_TRUE(contact().is_protected);
+}
+
+TEST_F(SplitResolverTest, ALastingSplitIsVisitedAndOnlyFreshNewsIsPassedOn) {
+  Lead({2, 3});
+  FromMember(3, ClusterMet{{5, 5}, At(5)});  // merges by itself
+  core_.options.on_split = OnSplit::kAlarm;
+  FromMember(3, ClusterMet{{6, 6}});  // has no address
+  FromMember(3, ClusterMet{kForeign, At(9)});
+  for (const char* const told : {"2 3", ""}) {
+    core_.out.sends.clear();
+    Pass(absl::Seconds(2));
+    resolver_.SettleMerge(core_);
+    EXPECT_EQ(core_.out.sends.at(0).address, At(9));
+    EXPECT_EQ(TakeReceivers<ClusterMet>(), told);
+  }
+}
+
+TEST_F(SplitResolverTest, VisitsASuccessorUnlessItIsAmongTheLastEightEnds) {
+  const auto visits = [this] {
+    FromMember(
+        2, ClusterMet{
+               .cluster = kForeign, .address = At(9), .is_successor = true});
+    return !TakeSent<PushPull>().empty();
+  };
+  Join();
+  resolver_.RememberEnd(kForeign);
+  for (uint64_t n = 10; n < 18; ++n) {
+    EXPECT_FALSE(visits());
+    resolver_.RememberEnd({n, n});
+  }
+  EXPECT_TRUE(visits());
+}
+
+TEST_F(SplitResolverTest, AnOrderGoesToTheLeaderIfItNamesAKnownCluster) {
+  const auto order = [this] {
+    resolver_.OrderDissolution(core_, kForeign);
+    return TakeReceivers<ClusterMet>();
+  };
+  Follow({1, 2, 3});
+  EXPECT_EQ(order(), "");
+  FromMember(2, ClusterMet{kForeign, At(9)});
+  EXPECT_EQ(order(), "2");
+  LoseLeader();
+  EXPECT_EQ(order(), "");
+}
+
+TEST_F(SplitResolverTest, AnOrderLowersTheRankBesideOneClusterForAWhile) {
+  Lead({2, 3});
+  core_.options.on_split = OnSplit::kAlarm;
+  FromMember(3, ClusterMet{.cluster = kForeign, .is_chosen = true});
+  EXPECT_EQ(contact().met, now());
+  const MergeQuestion question = TakeSent<MergeQuestion>().at(0);
+  EXPECT_EQ(question.voters, 0);
+  EXPECT_EQ(question.use.stake, kAbandoned);
+  core_.options.on_split = OnSplit::kMerge;
+  EXPECT_EQ(Ask({5, 5}).voters, 3);
+  Pass(DissolutionOrdered::Timeout());
+  EXPECT_EQ(Ask().voters, 3);
+}
+
+TEST_F(SplitResolverTest, ASuccessorOutranksItsPredecessorDespiteAnAlarm) {
+  core_.options.on_split = OnSplit::kAlarm;
+  Lead();
+  core_.AddPredecessor({kForeign});
+  HearGuest();
+  Settle();
+  const MergeAnswer answer = TakeSent<MergeAnswer>().at(0);
+  EXPECT_EQ(answer.voters, limits::kVotersMax);
+  EXPECT_EQ(answer.use.stake, kSuccessor);
+}
+
+TEST_F(SplitResolverTest, AnAbandonedClusterIsWelcomeDespiteAnAlarm) {
+  core_.options.on_split = OnSplit::kAlarm;
+  Lead();
+  HearGuest(kAbandoned);
+  Settle();
+  EXPECT_EQ(TakeReceivers<MergeAnswer>(), "3");
+}
+
+TEST_F(SplitResolverTest, ALeaderThatLeavesDoesNotSpeakForItsCluster) {
+  Lead({2, 3});
+  HearGuest();
+  core_.phase = Phase::kLeaving;
+  HearGuest();
+  Settle();
+  EXPECT_EQ(core_.table().succession().welcome, 1);
+  EXPECT_EQ(TakeReceivers<MergeAnswer>(), "");
+  FromMember(3, ClusterMet{kForeign});
+  EXPECT_EQ(TakeReceivers<MergeQuestion>(), "");
+}
+
+TEST_F(SplitResolverTest, ADeposedLeaderForgetsItsGuests) {
+  Lead({2, 3});
+  HearGuest();
+  ASSERT_TRUE(resolver_.merge().has_guests());
+  Receive(2, Append{.term = Term(2)});
+  resolver_.SettleMerge(core_);
+  EXPECT_FALSE(resolver_.merge().has_guests());
+}
+
+TEST_F(SplitResolverTest, AGuestThatWasForgottenMeanwhileGetsNoAnswer) {
+  Lead({2, 3});
+  HearGuest();
+  Pass(Merge::Memory());
+  Settle();
+  EXPECT_EQ(TakeReceivers<MergeAnswer>(), "");
+}
+
+TEST_F(SplitResolverTest, EndsForAnUnprovenSuccessorOnlyByOrder) {
+  Lead({2, 3});
+  EXPECT_FALSE(EndsFor(1, kRanked)) << "that cluster is smaller";
+  EXPECT_FALSE(EndsFor(5, kSuccessor));
+  resolver_.OrderDissolution(core_, kForeign);
+  EXPECT_TRUE(EndsFor(5, kSuccessor));
+}
+
+TEST_F(SplitResolverTest, AValueOnItsWayIntoTheLogAlreadyProtectsTheCluster) {
+  core_.profile.keeps_log = true;
+  Lead({2, 3}, {.features = kAllFeatures});
+  router_.Propose(
+      RestoreValues{.source = 1, .total = 1, .values = {{"a", "1"}}});
+  EXPECT_FALSE(EndsFor(5, kRanked));
+  HearGuest();
+  Settle();
+  EXPECT_EQ(TakeSent<MergeAnswer>().at(0).use.stake, kProtected);
 }
 
 }  // namespace
