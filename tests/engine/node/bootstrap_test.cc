@@ -302,5 +302,78 @@ TEST_F(BootstrapTest, FoundersWithEmptyDirectoriesMayHaveGrantedAnything) {
   EXPECT_EQ(Introduction().session_ttl_max, limits::ValidityMax());
 }
 
+TEST_F(BootstrapTest, WithoutADirectoryAFounderStartsOverWithoutAProof) {
+  core_.options.bootstrap = true;
+  metadata_.mutable_memory() = {.cluster = kCluster, .votes = FormerVotes()};
+  StartOver(ClusterId());
+  EXPECT_TRUE(FoundsAfter(core_.options.birth_delay));
+}
+
+TEST_F(BootstrapTest, AFounderThatIsLeavingFoundsAndJoinsNothing) {
+  core_.options.bootstrap = true;
+  core_.phase = Phase::kLeaving;
+  bootstrap_.SeekAgain(core_, metadata_, ClusterId());
+  EXPECT_FALSE(bootstrap_.birth().takes_part());
+  EXPECT_FALSE(Admits(kCluster, PushPull{.is_led = true}));
+  MeetFounder({.sought = kCluster, .members = {Fact(2)}});
+  EXPECT_FALSE(Introduction().knows_predecessor);
+  metadata_.mutable_memory().GoTo(kCluster);
+  bootstrap_.NoteEnd(core_, metadata_, kCluster, /*is_lost=*/true);
+  EXPECT_TRUE(metadata_.memory().remembers_cluster());
+}
+
+TEST_F(BootstrapTest, AnOrderSuspendsABootstrapUntilTheEndOfItsVotesIsSaved) {
+  core_.options.bootstrap = true;
+  Remember({.cluster = kCluster, .votes = FormerVotes(), .is_lost = true});
+  ASSERT_TRUE(bootstrap_.birth().takes_part());
+  bootstrap_.FoundByOrder(core_, metadata_);
+  EXPECT_FALSE(bootstrap_.birth().takes_part());
+}
+
+TEST_F(BootstrapTest, AClusterThatIsKnownToBeOverNeedsNoQuarantine) {
+  core_.options.bootstrap = true;
+  Remember({.cluster = kCluster, .is_over = true});
+  Admits(kForeign, PushPull());
+  ASSERT_TRUE(FoundsAfter(core_.options.birth_delay));
+  EXPECT_EQ(core_.identity.quarantine, absl::ZeroDuration());
+}
+
+TEST_F(BootstrapTest, EmptyMetadataIsNoFirstStartBesideALeaderlessCluster) {
+  Remember({});
+  EXPECT_FALSE(Admits(kCluster, PushPull()));
+  EXPECT_TRUE(Introduction().knows_predecessor);
+}
+
+TEST_F(BootstrapTest, ARestartedVoterDoesNotCountItsOwnVoteAsLost) {
+  Remember({.cluster = kCluster, .votes = {.ids = {kSelf, Id(2)}}});
+  Join();
+  bootstrap_.ComeBackToCluster(core_, metadata_, monitor_);
+  EXPECT_FALSE(
+      bootstrap_.loss_proof().IsHopeless({.voters = Voters({1, 2, 3})}));
+}
+
+TEST_F(BootstrapTest, ALateIntroductionOfAFailedFounderDoesNotCount) {
+  core_.options.founders = {"n1", "n2"};
+  Remember({});
+  HearOf(Fact(2, MemberState::kFailed));
+  MeetFounder({.founders = core_.options.founders, .members = {Fact(2)}});
+  EXPECT_TRUE(bootstrap_.birth().MissesFounder(kOther, "n2"));
+}
+
+TEST_F(BootstrapTest, AFounderJoinsItsClusterAsAnyMemberOnceThatHasALeader) {
+  core_.options.bootstrap = true;
+  Remember({.past = {{kCluster, {.ids = {kSelf}}}}});
+  EXPECT_TRUE(Admits(kCluster, PushPull{.is_led = true}));
+  EXPECT_EQ(bootstrap_.founders(), 0);
+  EXPECT_FALSE(bootstrap_.birth().takes_part());
+  EXPECT_EQ(Observed<ClusterJoined>().size(), 1);
+}
+
+TEST_F(BootstrapTest, ItsVoteDoesNotDrawItBackIntoAClusterDeclaredLost) {
+  Remember({.cluster = kCluster, .votes = {.ids = {kSelf}}});
+  bootstrap_.FoundByOrder(core_, metadata_);
+  EXPECT_FALSE(Admits(kCluster, PushPull()));
+}
+
 }  // namespace
 }  // namespace cachalot

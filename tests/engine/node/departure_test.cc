@@ -282,5 +282,79 @@ TEST_F(DepartureTest, AfterARestartOnlyItsMetadataNamesAbsentMembers) {
   EXPECT_FALSE(need.MayBeNeeded());
 }
 
+TEST_F(DepartureTest, ANodeWithoutAClusterGoesAtOnceAndWithoutAGoodbye) {
+  Meet({2});
+  departure_.Begin(core_, {});
+  EXPECT_EQ(Decide(), kGo);
+  departure_.Part(core_, actions_, /*is_to_be_saved=*/false);
+  EXPECT_EQ(core_.membership.self().state, MemberState::kAlive);
+}
+
+TEST_F(DepartureTest, TheLastMemberAppliesItsLogBeforeItGoes) {
+  Lead();
+  OpenSessionOf(kOther, absl::Seconds(5));
+  Save();
+  departure_.Begin(core_, {});
+  EXPECT_EQ(Decide(), kWait);
+  Commit();
+  EXPECT_EQ(Decide(), kGo);
+}
+
+TEST_F(DepartureTest, APausingLeaderStaysToVoteForItsSuccessor) {
+  core_.options.keeps_log = true;
+  Lead({2, 3});
+  monitor_.NoteLeadership(core_);
+  departure_.Begin(core_, {.comes_back = true});
+  Decide();
+  Receive(2, VoteRequest{.term = Term(2), .is_transfer = true});
+  EXPECT_EQ(Decide(), kWait);
+  Receive(2, Append{.term = Term(2)});
+  EXPECT_EQ(Decide(), kGo);
+}
+
+TEST_F(DepartureTest, ASoleVoterPausesWithoutAHandover) {
+  core_.options.keeps_log = true;
+  Lead();
+  departure_.Begin(core_, {.comes_back = true});
+  EXPECT_EQ(Decide(), kGo);
+}
+
+TEST_F(DepartureTest, ALeaderThatStayedTriesAHandoverAtItsNextPause) {
+  core_.options.keeps_log = true;
+  Lead({2, 3});
+  departure_.Begin(core_, {.comes_back = true});
+  Decide();
+  departure_.Begin(core_, {});
+  Replicate(absl::Seconds(1));
+  departure_.Stay(core_, memory_, router_);
+  departure_.Begin(core_, {.comes_back = true});
+  core_.client.GiveUp();
+  EXPECT_EQ(Decide(), kWait);
+  EXPECT_TRUE(core_.consensus.is_handing_over());
+}
+
+TEST_F(DepartureTest, AVoterWhoseQuorumHasLeftIsNeededOnlyBesideOtherMembers) {
+  const absl::btree_set<Address> deserted;
+  const VoteNeed need = {core_, memory_, deserted};
+  Meet({2, 3});
+  Follow({1, 2, 3});
+  HearOf(Fact(2, MemberState::kLeft));
+  HearOf(Fact(3, MemberState::kLeft));
+  departure_.Begin(core_, {});
+  EXPECT_EQ(Decide(), kGo);
+  Meet({4});
+  EXPECT_TRUE(need.MayBeNeeded());
+}
+
+TEST_F(DepartureTest, AFailedMemberIsAbsentUntilAnotherHasItsAddress) {
+  const absl::btree_set<Address> deserted;
+  const VoteNeed need = {core_, memory_, deserted};
+  HearOf(Fact(2, MemberState::kFailed));
+  Meet({3});
+  EXPECT_EQ(need.FindAbsentMember(), "n2");
+  HearOf({Id(4), At(2)});
+  EXPECT_EQ(need.FindAbsentMember(), "");
+}
+
 }  // namespace
 }  // namespace cachalot

@@ -229,5 +229,96 @@ TEST_F(MetadataTest, TheLastTokenOfAMergedClusterIsTheNextFloor) {
   EXPECT_EQ(metadata_.TokenFloor(), FencingToken(kDay));
 }
 
+TEST_F(MetadataTest, OnlyTheFounderOfASuccessorPassesOnWhatWasDeclaredLost) {
+  Meet({2});
+  HearOf(Fact(3, MemberState::kFailed));
+  Lead();
+  const NodeCore start = core_;
+  // How many hear of a predecessor. Only a founder has a quarantine.
+  const auto told = [&](const Memory& memory, int quarantine_seconds) {
+    core_ = start;
+    core_.identity.quarantine = absl::Seconds(quarantine_seconds);
+    metadata_.mutable_memory() = memory;
+    Saves();
+    return TakeSent<PushPull>().size();
+  };
+  Memory memory = {.cluster = kForeign, .past = {{{5, 5}}}, .is_lost = true};
+  EXPECT_EQ(told(memory, 10), 0) << "a proven loss leaves nothing to replace";
+  memory.DeclareLost();
+  EXPECT_EQ(told(memory, 0), 0);
+  EXPECT_EQ(told(memory, 10), 1);
+  EXPECT_TRUE(core_.HasReplaced(kForeign));
+  EXPECT_TRUE(metadata_.memory().HasReplaced(kForeign));
+  memory.is_lost = false;
+  EXPECT_EQ(told(memory, 10), 0);
+}
+
+TEST_F(MetadataTest, RecallsThePredecessorsOfItsClusterAfterARestart) {
+  metadata_.mutable_memory().GoTo(kCluster);
+  metadata_.mutable_memory().NoteReplaced(kForeign);
+  Join();
+  Saves();
+  EXPECT_TRUE(core_.HasReplaced(kForeign));
+}
+
+TEST_F(MetadataTest, WithoutADirectoryNothingIsStoredForTheNextProcess) {
+  Lead();
+  metadata_.Save(core_);
+  EXPECT_FALSE(Saves());
+  metadata_.RememberLeaving(core_);
+  metadata_.RememberSuccessor(core_, {kForeign});
+  EXPECT_TRUE(metadata_.is_saved());
+  EXPECT_TRUE(metadata_.memory().remembers_cluster());
+  EXPECT_TRUE(metadata_.memory().tokens_seen.IsNone());
+}
+
+TEST_F(MetadataTest, EachIdentityIsSavedOnceItHasACluster) {
+  const auto saves_identity = [this] {
+    StateChange change;
+    metadata_.AddTo(core_, change);
+    return change.identity.has_value();
+  };
+  EXPECT_FALSE(saves_identity());
+  Join();
+  EXPECT_TRUE(saves_identity());
+  metadata_.GiveUpIdentity(core_, QuorumMonitor(core_.options.consensus));
+  EXPECT_TRUE(saves_identity());
+}
+
+TEST_F(MetadataTest, ALearnerSavesALongerSessionOfAClusterThatHasCommitted) {
+  const auto append = [this](uint64_t previous, int ttl_seconds) {
+    const SharedBytes payload(
+        EncodeConfiguration({.voters = Voters({2}),
+                             .session_ttl_max = absl::Seconds(ttl_seconds)}));
+    Receive(2, Append{.term = Term(1),
+                      .previous_index = LogIndex(previous),
+                      .previous_term = Term(previous == 0 ? 0U : 1U),
+                      .commit = LogIndex(previous),
+                      .entries = {{.term = Term(1),
+                                   .kind = EntryKind::kConfiguration,
+                                   .payload = payload}}});
+    Saves();
+    return disk_.session_ttl_max;
+  };
+  core_.options.memory.emplace();
+  Join();
+  EXPECT_EQ(append(0, 20), absl::ZeroDuration());
+  EXPECT_EQ(append(1, 30), absl::Seconds(30));
+  EXPECT_EQ(append(2, 40), absl::Seconds(40));
+}
+
+TEST_F(MetadataTest, AMemberThatLeavesBeforeItTookPartGivesUpItsId) {
+  core_.options.memory.emplace();
+  Join();
+  metadata_.RememberLeaving(core_);
+  EXPECT_TRUE(metadata_.memory().HasGivenUp(kSelf));
+}
+
+TEST_F(MetadataTest, UnknownGrantsRaiseTheTokenFloorToTheWallClock) {
+  core_.wall_offset += kDay;
+  metadata_.AssumeUnknownGrants(core_);
+  EXPECT_GE(metadata_.TokenFloor(), FencingToken(kDay));
+}
+
 }  // namespace
 }  // namespace cachalot
