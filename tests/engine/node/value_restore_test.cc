@@ -1,5 +1,6 @@
 #include "engine/lifecycle/value_restore.h"
 
+#include <string>
 #include <utility>
 
 #include "gtest/gtest.h"
@@ -128,6 +129,106 @@ TEST_F(ValueRestoreTest, AnOldCopyThatHasServedAloneIsLeftToTheOperator) {
   EXPECT_FALSE(restore_.has_values());
   restore_.KeepOwnValues(core_, metadata_, kOrdered);
   EXPECT_TRUE(restore_.has_values());
+}
+
+TEST_F(ValueRestoreTest, SendsNothingWithoutALeader) {
+  Follow({2}, {.features = kAllFeatures});
+  LoseLeader();
+  Keep(kOrdered);
+  Sends();
+  EXPECT_EQ(restore_.NextDeadline(), kNever);
+}
+
+TEST_F(ValueRestoreTest, AnOrderMakesOutdatedValuesASourceAgain) {
+  Keep(kOutdated);
+  restore_.KeepOwnValues(core_, metadata_, kOrdered);
+  Join();
+  EXPECT_TRUE(restore_.Offers(core_));
+}
+
+TEST_F(ValueRestoreTest, ALaterLogWithoutValuesMakesThePendingOnesOrphans) {
+  Lead();
+  Boxed<Backup> earlier;
+  earlier.Make() = {
+      {.cluster = kCluster, .votes = {.configured_at = LogIndex(1)}},
+      {{"a", "1"}},
+      kSalvaged};
+  restore_ = ValueRestore(earlier);
+  restore_.KeepOwnValues(core_, metadata_, kOutdated);
+  EXPECT_FALSE(restore_.has_values());
+  EXPECT_EQ(NextSave().orphans.size(), 1);
+}
+
+TEST_F(ValueRestoreTest, GivingUpTheLogCancelsTheRetryOfAPart) {
+  Lead({}, {.features = kAllFeatures});
+  Keep(kOrdered);
+  ASSERT_TRUE(Sends());
+  restore_.KeepOwnValues(core_, metadata_, kSalvaged);
+  EXPECT_EQ(restore_.NextDeadline(), kNever);
+}
+
+// The cluster has opened, and has committed the values of a backup.
+class RestoredValuesTest : public ValueRestoreTest {
+ protected:
+  RestoredValuesTest() {
+    core_.identity.quarantine = absl::ZeroDuration();
+    Lead({}, {.features = kAllFeatures});
+    Keep(kOrdered);
+    Sends();
+    Commit();
+  }
+
+  void CatchUp() {
+    OpenSessionOf(kSelf, absl::Seconds(10));
+    Commit();
+  }
+  void ChangeAValue() {
+    const SessionId session = {kOther, 1};
+    OpenSessionOf(kOther, absl::Seconds(10));
+    Apply({Acquire{.session = session,
+                   .sequence = Sequence(1),
+                   .key = "a",
+                   .ttl = absl::Seconds(10)}});
+    Apply({SetValue{.session = session,
+                    .sequence = Sequence(2),
+                    .key = "a",
+                    .token = core_.table().last_token(),
+                    .value = SharedBytes(std::string("new")),
+                    .stays = true}});
+    ASSERT_EQ(ValuesOf(core_.table()).at(0).second, "new");
+  }
+};
+
+TEST_F(RestoredValuesTest, AChangeByAClientLeavesNoOrphan) {
+  ChangeAValue();
+  Sends();
+  EXPECT_FALSE(restore_.has_values());
+  EXPECT_TRUE(NextSave().orphans.empty());
+}
+
+TEST_F(RestoredValuesTest, ASecondRestoreSucceedsIfNothingHasChanged) {
+  Keep(kOrdered);
+  Sends();
+  EXPECT_TRUE(restore_.has_values()) << "its table may lack a change";
+  CatchUp();
+  Sends();
+  EXPECT_EQ(Observed<ValuesRestored>().at(0).written, 2);
+}
+
+TEST_F(RestoredValuesTest, ASecondRestoreAfterAChangeIsLeftToTheOperator) {
+  ChangeAValue();
+  CatchUp();
+  Keep(kOrdered);
+  Sends();
+  EXPECT_TRUE(Observed<ValuesRestored>().empty());
+  EXPECT_EQ(NextSave().orphans.size(), 1);
+}
+
+TEST_F(RestoredValuesTest, ABackupOfTheRunningClusterIsLeftToTheOperator) {
+  CatchUp();
+  Keep(kOrdered, {{"a", "earlier"}}, kCluster);
+  Sends();
+  EXPECT_EQ(NextSave().orphans.size(), 1);
 }
 
 }  // namespace
