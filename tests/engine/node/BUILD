@@ -6,6 +6,7 @@ room_tests(
         "durable_cluster_test.h",
         "part_fixture.cc",
         "part_test.h",
+        "scripted_node_test.h",
     ],
     deps = [
         "//engine/base:random",
