@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <sched.h>
 #include <sys/eventfd.h>
+#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -169,7 +170,8 @@ void EventLoop::WakeAfter(absl::Duration timeout) {
 void EventLoop::Wake() {
   const uint64_t one = 1;
   // Fails only if the counter is full, and then the loop is awake.
-  static_cast<void>(write(waker_.get(), &one, sizeof(one)) == sizeof(one));
+  // write(2) would let pthread_cancel() end a call that is already posted.
+  syscall(SYS_write, waker_.get(), &one, sizeof(one));
 }
 
 // A timer that fires early costs one empty turn; moving it on each time that a

@@ -1,5 +1,6 @@
 #include "io/os/event_loop.h"
 
+#include <pthread.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -155,6 +156,17 @@ TEST_F(EventLoopTest, ModifyChangesWhatIsTold) {
   loop_->Wait(LongWait());
   EXPECT_EQ(told, EPOLLOUT);
   loop_->Remove(near_.get());
+}
+
+TEST_F(EventLoopTest, ACancelledThreadStillWakesIt) {
+  bool has_returned = false;
+  std::thread([&] {
+    pthread_cancel(pthread_self());
+    loop_->Wake();
+    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, nullptr);
+    has_returned = true;
+  }).join();
+  EXPECT_TRUE(has_returned);
 }
 
 }  // namespace
