@@ -14,5 +14,6 @@ room(
         "//io/os",
         "//io/secure",
         "//io/telemetry",
+        "@com_google_absl//absl/cleanup",
     ],
 )

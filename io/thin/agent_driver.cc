@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "engine/agent/client_request.h"
 #include "engine/base/check.h"
@@ -98,6 +99,7 @@ class AgentDriver final : public EngineDriver, private HolderSession::Listener {
   EventLoop* const loop_;
   TaskQueue tasks_;
   Delegate* delegate_ = nullptr;
+  bool uses_tls_ = false;  // set by Connect()
   std::thread thread_;
   std::atomic<std::thread::id> thread_id_{};
   // The thread that has borrowed the loop, while it posts its call.
@@ -113,6 +115,7 @@ class AgentDriver final : public EngineDriver, private HolderSession::Listener {
 };
 
 absl::Status AgentDriver::Connect(Agents agents) {
+  for (size_t i = 0; i < agents.size(); ++i) uses_tls_ |= agents.IsRemote(i);
   HolderOptions holder = {.request_timeout = options_.lease.request_timeout};
   if (getentropy(&holder.secret, sizeof holder.secret) != 0) {
     return SystemError("getentropy", errno);
@@ -149,18 +152,22 @@ bool AgentDriver::Post(Task task) {
 }
 
 void AgentDriver::Begin(const BlockingCall& call) {
-  const auto is_idle = [&] {
-    return is_ready_ && call.is_alone() && tasks_.MaySleep();
+  const auto post_if_idle = [&] {
+    if (!is_ready_ || !call.is_alone() || !tasks_.MaySleep()) return false;
+    borrower_.store(std::this_thread::get_id());
+    const absl::Cleanup posted = [this] { borrower_.store({}); };
+    call.post();
+    return true;
   };
-  if (!shared_loop_->Borrow(is_idle, [&] { RunBorrowed(call); })) call.post();
+  // OpenSSL has state in each thread, which belongs to the application.
+  if (uses_tls_ ||
+      !shared_loop_->Borrow(post_if_idle, [&] { RunBorrowed(call); }))
+    call.post();
 }
 
 // Other tasks, and a change of the standing, may call the application. They
 // therefore go to the driver's thread.
 void AgentDriver::RunBorrowed(const BlockingCall& call) {
-  borrower_.store(std::this_thread::get_id());
-  call.post();
-  borrower_.store({});
   for (Task& task : borrowers_tasks_) task();
   borrowers_tasks_.clear();
   const FastInstant end = ReadClock().fast + kBorrowMax;

@@ -1,8 +1,11 @@
 #include "io/thin/shared_loop.h"
 
+#include <pthread.h>
 #include <sys/epoll.h>
 
 #include <cerrno>
+#include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -10,6 +13,35 @@
 #include "io/os/quiet_thread.h"
 
 namespace cachalot {
+namespace {
+
+// A turn needs about 10 KiB without optimization.
+constexpr size_t kStackRoomMin = size_t{128} << 10;
+
+struct Stack {
+  void* low = nullptr;
+  size_t size = 0;  // 0: unknown
+};
+
+Stack FindThreadStack() {
+  Stack stack;
+  pthread_attr_t attributes;
+  if (pthread_getattr_np(pthread_self(), &attributes) != 0) return stack;
+  pthread_attr_getstack(&attributes, &stack.low, &stack.size);
+  pthread_attr_destroy(&attributes);
+  return stack;
+}
+
+// False on the stack of a fiber, whose size is unknown.
+bool HasAmpleStack() {
+  thread_local const Stack stack = FindThreadStack();
+  const uintptr_t room =
+      reinterpret_cast<uintptr_t>(__builtin_frame_address(0)) -
+      reinterpret_cast<uintptr_t>(stack.low);
+  return kStackRoomMin <= room && room < stack.size;
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<SharedLoop>> SharedLoop::Create() {
   absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
@@ -35,11 +67,12 @@ void SharedLoop::Sleep(std::unique_lock<std::mutex>& ownership) {
   ownership.lock();
 }
 
-bool SharedLoop::Borrow(absl::FunctionRef<bool()> is_wanted,
+bool SharedLoop::Borrow(absl::FunctionRef<bool()> prepare,
                         absl::FunctionRef<void()> use) {
+  if (!HasAmpleStack()) return false;
   std::optional<QuietScope> quiet;  // outlives the lock
   const std::unique_lock lock(mutex_, std::try_to_lock);
-  if (!lock.owns_lock() || !is_wanted()) return false;
+  if (!lock.owns_lock() || !prepare()) return false;
   // As on the loop's own thread, no handler or exception interrupts a turn.
   quiet.emplace();
   CHECK(Watch(EPOLL_CTL_MOD, 0));

@@ -27,10 +27,10 @@ class SharedLoop {
   // Lets go of the loop until it has events.
   void Sleep(std::unique_lock<std::mutex>& ownership);
 
-  // Calls `use` and returns true, if no thread has the loop and `is_wanted`
-  // then returns true. The signals of the calling thread wait meanwhile.
-  bool Borrow(absl::FunctionRef<bool()> is_wanted,
-              absl::FunctionRef<void()> use);
+  // Calls `prepare`, if no thread has the loop and the caller has an ample
+  // stack. If that returns true, calls `use` with signals blocked, and returns
+  // true. Only `prepare` may throw.
+  bool Borrow(absl::FunctionRef<bool()> prepare, absl::FunctionRef<void()> use);
 
  private:
   SharedLoop() = default;
