@@ -77,8 +77,9 @@ class AgentDriver final : public EngineDriver, private HolderSession::Listener {
  private:
   void Run();
   void RunBorrowed(const BlockingCall& call);
-  void TakeTurn();
-  absl::Duration TimeToWait();
+  // `now` is read before anything is sent, because validity counts from it.
+  void TakeTurn(const Now& now);
+  absl::Duration TimeToWait(FastInstant now);
   void AnnounceStanding();
   bool HasReadyAgent() const;
   absl::StatusOr<LocalReply> CallNow(RequestBody request);
@@ -170,16 +171,17 @@ void AgentDriver::Begin(const BlockingCall& call) {
 void AgentDriver::RunBorrowed(const BlockingCall& call) {
   for (Task& task : borrowers_tasks_) task();
   borrowers_tasks_.clear();
-  const FastInstant end = ReadClock().fast + kBorrowMax;
+  Now now = ReadClock();
+  const FastInstant end = now.fast + kBorrowMax;
   while (true) {
-    TakeTurn();
+    TakeTurn(now);
     if (!HasReadyAgent()) return loop_->Wake();
-    if (call.is_answered() || !tasks_.MaySleep()) break;
-    const absl::Duration left = end - ReadClock().fast;
-    if (left <= absl::ZeroDuration()) break;
-    loop_->Wait(std::min(TimeToWait(), left));
+    const absl::Duration wait = TimeToWait(now.fast);
+    if (call.is_answered() || end <= now.fast || !tasks_.MaySleep())
+      return loop_->WakeAfter(wait);
+    loop_->Wait(std::min(wait, end - now.fast));
+    now = ReadClock();
   }
-  loop_->WakeAfter(TimeToWait());
 }
 
 void AgentDriver::Run() {
@@ -189,13 +191,14 @@ void AgentDriver::Run() {
   delegate_->OnSession({.belief_end = FastInstant::Never()});
   AnnounceStanding();
   for (bool is_running = true; is_running;) {
-    if (const absl::Duration wait = TimeToWait(); wait > absl::ZeroDuration()) {
+    if (const absl::Duration wait = TimeToWait(ReadClock().fast);
+        wait > absl::ZeroDuration()) {
       loop_->WakeAfter(wait);
       shared_loop_->Sleep(ownership);
     }
     loop_->Wait(absl::ZeroDuration());
     is_running = tasks_.Run(fork_guard_);
-    TakeTurn();
+    if (!fork_guard_.IsForked()) TakeTurn(ReadClock());
     if (fork_guard_.IsForked()) return;
   }
   // Validity ends before the connections do.
@@ -205,20 +208,17 @@ void AgentDriver::Run() {
   if (!fork_guard_.IsForked()) session_->End();
 }
 
-absl::Duration AgentDriver::TimeToWait() {
+absl::Duration AgentDriver::TimeToWait(FastInstant now) {
   const FastInstant next =
       std::min(session_->NextDeadline(), delegate_->NextDeadline());
   const absl::Duration wait =
-      next == FastInstant::Never() ? absl::Hours(1) : next - ReadClock().fast;
+      next == FastInstant::Never() ? absl::Hours(1) : next - now;
   return wait <= absl::ZeroDuration() || !learnt_.empty() || !tasks_.MaySleep()
              ? absl::ZeroDuration()
              : wait;
 }
 
-void AgentDriver::TakeTurn() {
-  if (fork_guard_.IsForked()) return;
-  // Read before anything is sent: validity counts from it.
-  const Now now = ReadClock();
+void AgentDriver::TakeTurn(const Now& now) {
   LeaseHolder& holder = session_->holder();
   session_->Read(now.fast);
   // What the callbacks have asked for is sent in the same turn.
