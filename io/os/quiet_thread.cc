@@ -20,13 +20,9 @@ QuietScope::QuietScope() {
     sigdelset(&quiet, fault);
   }
   pthread_sigmask(SIG_SETMASK, &quiet, &signals_);
-  pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancellation_);
 }
 
-QuietScope::~QuietScope() {
-  pthread_setcancelstate(cancellation_, nullptr);
-  pthread_sigmask(SIG_SETMASK, &signals_, nullptr);
-}
+QuietScope::~QuietScope() { pthread_sigmask(SIG_SETMASK, &signals_, nullptr); }
 
 absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run) {
   const QuietScope quiet;

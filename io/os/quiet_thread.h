@@ -16,7 +16,7 @@ namespace cachalot {
 // Errors: ResourceExhausted (no thread).
 absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run);
 
-// While it exists, the calling thread is as quiet, and cannot be cancelled.
+// While it exists, the calling thread blocks the same signals.
 class QuietScope {
  public:
   QuietScope();
@@ -26,7 +26,6 @@ class QuietScope {
 
  private:
   sigset_t signals_ = {};
-  int cancellation_ = 0;
 };
 
 // In a child of fork(): empties the handle of one of the parent's threads.

@@ -76,7 +76,9 @@ class AgentDriver final : public EngineDriver, private HolderSession::Listener {
 
  private:
   void Run();
-  void RunBorrowed(const BlockingCall& call);
+  bool BeginBorrowed(const BlockingCall& call);
+  // As on the driver's thread, an exception within a turn ends the process.
+  void RunBorrowed(const BlockingCall& call, SharedLoop::Loan& loan) noexcept;
   // `now` is read before anything is sent, because validity counts from it.
   void TakeTurn(const Now& now);
   absl::Duration TimeToWait(FastInstant now);
@@ -153,22 +155,28 @@ bool AgentDriver::Post(Task task) {
 }
 
 void AgentDriver::Begin(const BlockingCall& call) {
-  const auto post_if_idle = [&] {
-    if (!is_ready_ || !call.is_alone() || !tasks_.MaySleep()) return false;
+  // OpenSSL has state in each thread, which belongs to the application.
+  if (uses_tls_ || !BeginBorrowed(call)) call.post();
+}
+
+bool AgentDriver::BeginBorrowed(const BlockingCall& call) {
+  SharedLoop::Loan loan(*shared_loop_);
+  if (!loan.is_granted() || !is_ready_ || !call.is_alone() ||
+      !tasks_.MaySleep())
+    return false;
+  {
     borrower_.store(std::this_thread::get_id());
     const absl::Cleanup posted = [this] { borrower_.store({}); };
     call.post();
-    return true;
-  };
-  // OpenSSL has state in each thread, which belongs to the application.
-  if (uses_tls_ ||
-      !shared_loop_->Borrow(post_if_idle, [&] { RunBorrowed(call); }))
-    call.post();
+  }
+  RunBorrowed(call, loan);
+  return true;
 }
 
 // Other tasks, and a change of the standing, may call the application. They
 // therefore go to the driver's thread.
-void AgentDriver::RunBorrowed(const BlockingCall& call) {
+void AgentDriver::RunBorrowed(const BlockingCall& call,
+                              SharedLoop::Loan& loan) noexcept {
   for (Task& task : borrowers_tasks_) task();
   borrowers_tasks_.clear();
   Now now = ReadClock();
@@ -179,7 +187,7 @@ void AgentDriver::RunBorrowed(const BlockingCall& call) {
     const absl::Duration wait = TimeToWait(now.fast);
     if (call.is_answered() || end <= now.fast || !tasks_.MaySleep())
       return loop_->WakeAfter(wait);
-    loop_->Wait(std::min(wait, end - now.fast));
+    loan.Wait(std::min(wait, end - now.fast));
     now = ReadClock();
   }
 }

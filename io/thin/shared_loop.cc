@@ -67,18 +67,26 @@ void SharedLoop::Sleep(std::unique_lock<std::mutex>& ownership) {
   ownership.lock();
 }
 
-bool SharedLoop::Borrow(absl::FunctionRef<bool()> prepare,
-                        absl::FunctionRef<void()> use) {
-  if (!HasAmpleStack()) return false;
-  std::optional<QuietScope> quiet;  // outlives the lock
-  const std::unique_lock lock(mutex_, std::try_to_lock);
-  if (!lock.owns_lock() || !prepare()) return false;
-  // As on the loop's own thread, no handler or exception interrupts a turn.
-  quiet.emplace();
-  CHECK(Watch(EPOLL_CTL_MOD, 0));
-  [use]() noexcept { use(); }();
-  CHECK(Watch(EPOLL_CTL_MOD, EPOLLIN));
-  return true;
+SharedLoop::Loan::Loan(SharedLoop& shared)
+    : shared_(shared), lock_(shared.mutex_, std::defer_lock) {
+  if (HasAmpleStack() && lock_.try_lock())
+    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancellation_);
+}
+
+SharedLoop::Loan::~Loan() {
+  if (waiting_.has_value()) {
+    CHECK(shared_.Watch(EPOLL_CTL_MOD, EPOLLIN));
+  }
+  if (is_granted()) pthread_setcancelstate(cancellation_, nullptr);
+}
+
+void SharedLoop::Loan::Wait(absl::Duration timeout) {
+  // The request is on its way, so these system calls do not delay it.
+  if (!waiting_.has_value()) {
+    CHECK(shared_.Watch(EPOLL_CTL_MOD, 0));
+    waiting_.emplace();
+  }
+  shared_.loop_->Wait(timeout);
 }
 
 }  // namespace cachalot

@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "io/os/event_loop.h"
+#include "io/os/quiet_thread.h"
 #include "io/os/socket.h"
 
 namespace cachalot {
@@ -16,6 +18,27 @@ namespace cachalot {
 // events do not wake that thread then. Thread-safe.
 class SharedLoop {
  public:
+  // Borrows the loop, if no thread has it and the caller has an ample stack.
+  // The borrower cannot be cancelled.
+  class Loan {
+   public:
+    explicit Loan(SharedLoop& shared);
+    ~Loan();
+    Loan(const Loan&) = delete;
+    Loan& operator=(const Loan&) = delete;
+
+    bool is_granted() const { return lock_.owns_lock(); }
+    // EventLoop::Wait(). From here on the borrower's signals are blocked, so
+    // that no handler keeps the loop from others.
+    void Wait(absl::Duration timeout);
+
+   private:
+    SharedLoop& shared_;
+    int cancellation_ = 0;
+    std::optional<QuietScope> waiting_;  // outlives the lock
+    std::unique_lock<std::mutex> lock_;
+  };
+
   // Errors: Internal.
   static absl::StatusOr<std::unique_ptr<SharedLoop>> Create();
 
@@ -27,17 +50,12 @@ class SharedLoop {
   // Lets go of the loop until it has events.
   void Sleep(std::unique_lock<std::mutex>& ownership);
 
-  // Calls `prepare`, if no thread has the loop and the caller has an ample
-  // stack. If that returns true, calls `use` with signals blocked, and returns
-  // true. Only `prepare` may throw.
-  bool Borrow(absl::FunctionRef<bool()> prepare, absl::FunctionRef<void()> use);
-
  private:
   SharedLoop() = default;
   bool Watch(int operation, uint32_t events);
 
   std::unique_ptr<EventLoop> loop_;
-  FileDescriptor epoll_;  // watches the loop, unless that is borrowed
+  FileDescriptor epoll_;  // watches the loop, unless a borrower waits
   std::mutex mutex_;
 };
 

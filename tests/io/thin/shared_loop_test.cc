@@ -6,7 +6,6 @@
 #include <csignal>
 #include <cstddef>
 #include <memory>
-#include <new>
 #include <thread>
 
 #include "gtest/gtest.h"
@@ -16,9 +15,7 @@ namespace {
 
 class SharedLoopTest : public testing::Test {
  protected:
-  bool MayBorrow() {
-    return loop_->Borrow([] { return true; }, [] {});
-  }
+  bool MayBorrow() { return SharedLoop::Loan(*loop_).is_granted(); }
   static bool IsBlocked(int signal) {
     sigset_t blocked;
     pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
@@ -34,15 +31,12 @@ TEST_F(SharedLoopTest, IsNotLentDuringATurn) {
 }
 
 TEST_F(SharedLoopTest, ABorrowersSignalsWaitUntilItIsDone) {
-  EXPECT_TRUE(loop_->Borrow([] { return true; },
-                            [] { EXPECT_TRUE(IsBlocked(SIGUSR2)); }));
+  {
+    SharedLoop::Loan loan(*loop_);
+    loan.Wait(absl::ZeroDuration());
+    EXPECT_TRUE(IsBlocked(SIGUSR2));
+  }
   EXPECT_FALSE(IsBlocked(SIGUSR2));
-}
-
-TEST_F(SharedLoopTest, AFailedPreparationReachesTheCaller) {
-  EXPECT_THROW(loop_->Borrow([]() -> bool { throw std::bad_alloc(); }, [] {}),
-               std::bad_alloc);
-  EXPECT_TRUE(MayBorrow());
 }
 
 TEST_F(SharedLoopTest, IsNotLentNearTheEndOfAStack) {
