@@ -157,14 +157,10 @@ absl::StatusOr<HeldLock> Coordinator::Lock(absl::string_view key, TimeSpan ttl,
   if (std::optional<HeldLock> lock = TakeCached(key, ttl, options)) {
     return *std::move(lock);
   }
-  std::optional<WithoutCallbacks> plain;
-  if (options.on_change == nullptr) plain.emplace();
   return RunBlocking<absl::StatusOr<HeldLock>>(
-      service(),
-      [&](LockCallback done) {
+      service(), [&](LockCallback done) {
         LockAsync(key, ttl, std::move(options), std::move(done));
-      },
-      plain);
+      });
 }
 
 absl::StatusOr<HeldLock> Coordinator::TryLock(absl::string_view key,

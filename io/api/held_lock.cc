@@ -133,14 +133,12 @@ absl::Status HeldLock::Release() {
         "this HeldLock has no lock: it was moved from, or detached");
   }
   if (PutBack()) return absl::OkStatus();
-  if (service_->is_forked()) return service_->ClosedError();
   // In a callback the answer cannot be waited for, but the lock is given up.
-  if (service_->IsOnThread()) ReleaseAsync([](absl::Status) {});
-  // The lock's callbacks end here.
-  EndBelief();
+  if (!service_->is_forked() && service_->IsOnThread()) {
+    ReleaseAsync([](absl::Status) {});
+  }
   return RunBlocking<absl::Status>(
-      service_, [&](StatusCallback done) { ReleaseAsync(std::move(done)); },
-      WithoutCallbacks{grant_.get()});
+      service_, [&](StatusCallback done) { ReleaseAsync(std::move(done)); });
 }
 
 void HeldLock::ReleaseAsync(StatusCallback done) {

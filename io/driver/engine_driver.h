@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "engine/types/action.h"
@@ -43,14 +42,6 @@ class EngineDriver {
     virtual FastInstant NextDeadline() const = 0;
   };
   using Task = absl::AnyInvocable<void()>;
-  // A call whose thread would only wait for the answer.
-  struct BlockingCall {
-    // Whether turns would run no callback of the application, and concern no
-    // other call or lock. Called as if on the driver's thread.
-    absl::FunctionRef<bool()> is_alone;
-    absl::FunctionRef<void()> post;
-    absl::FunctionRef<bool()> is_answered;
-  };
 
   virtual ~EngineDriver() = default;
 
@@ -67,10 +58,6 @@ class EngineDriver {
   // Runs `task` on the driver's thread, soon, in order. False, and `task` never
   // runs, once Stop() has begun to return.
   virtual bool Post(Task task) = 0;
-  // Calls `post`. If the call is alone, its thread may then act as the driver's
-  // for a moment, which saves two changes of thread. Not on the driver's
-  // thread.
-  virtual void Begin(const BlockingCall& call) { call.post(); }
   virtual bool IsOnThread() const = 0;
   virtual Now ReadClock() = 0;
 

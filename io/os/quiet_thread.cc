@@ -12,20 +12,15 @@
 
 namespace cachalot {
 
-QuietScope::QuietScope() {
+absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run) {
   sigset_t quiet;
+  sigset_t before;
   sigfillset(&quiet);
   for (const int fault :
        {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGPROF, SIGSEGV, SIGSYS, SIGTRAP}) {
     sigdelset(&quiet, fault);
   }
-  pthread_sigmask(SIG_SETMASK, &quiet, &signals_);
-}
-
-QuietScope::~QuietScope() { pthread_sigmask(SIG_SETMASK, &signals_, nullptr); }
-
-absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run) {
-  const QuietScope quiet;
+  pthread_sigmask(SIG_SETMASK, &quiet, &before);
   absl::StatusOr<std::thread> thread;
   try {
     thread = std::thread(std::move(run));
@@ -33,6 +28,7 @@ absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run) {
     thread = absl::ResourceExhaustedError(
         absl::StrCat("cannot start a thread: ", error.what()));
   }
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
   return thread;
 }
 

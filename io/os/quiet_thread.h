@@ -1,7 +1,6 @@
 #ifndef IO_OS_QUIET_THREAD_H_
 #define IO_OS_QUIET_THREAD_H_
 
-#include <csignal>
 #include <functional>
 #include <thread>
 
@@ -15,18 +14,6 @@ namespace cachalot {
 //
 // Errors: ResourceExhausted (no thread).
 absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run);
-
-// While it exists, the calling thread blocks the same signals.
-class QuietScope {
- public:
-  QuietScope();
-  ~QuietScope();
-  QuietScope(const QuietScope&) = delete;
-  QuietScope& operator=(const QuietScope&) = delete;
-
- private:
-  sigset_t signals_ = {};
-};
 
 // In a child of fork(): empties the handle of one of the parent's threads.
 // detach() would act on whichever new thread has reused that handle.

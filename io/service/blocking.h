@@ -51,17 +51,10 @@ inline void PostWithdraw(LockService& service, RequestId request) {
       [service = &service, request] { service->Withdraw(request); }));
 }
 
-// Says that a call leads to no callback of the application, so that any thread
-// may carry it out.
-struct WithoutCallbacks {
-  const Grant* grant = nullptr;  // that it concerns
-};
-
 // Waits for what `start(done)` begins. Fails on the driver's thread, which
 // would wait for itself.
 template <typename Result, typename Start>
-Result RunBlocking(const std::shared_ptr<LockService>& service, Start start,
-                   std::optional<WithoutCallbacks> plain = std::nullopt) {
+Result RunBlocking(const std::shared_ptr<LockService>& service, Start start) {
   if (service->is_forked()) return service->ClosedError();
   const CallerScope scope(service);
   if (service->IsOnThread()) {
@@ -71,17 +64,10 @@ Result RunBlocking(const std::shared_ptr<LockService>& service, Start start,
   }
   std::optional<Result> result;
   Completion completion;
-  const auto post = [&] {
-    start([&result, &completion](Result value) {
-      result = std::move(value);
-      completion.Complete();
-    });
-  };
-  if (plain.has_value()) {
-    service->Begin(post, completion, plain->grant);
-  } else {
-    post();
-  }
+  start([&result, &completion](Result value) {
+    result = std::move(value);
+    completion.Complete();
+  });
   completion.Wait();
   return *std::move(result);
 }

@@ -15,7 +15,6 @@ class Completion {
  public:
   void Complete();
   void Wait();
-  bool is_complete() const { return state_.load() == kComplete; }
 
  private:
   enum State : uint32_t { kPending, kAwaited, kComplete };

@@ -117,19 +117,6 @@ void LockService::Stop() {
   work_.Abandon();
 }
 
-void LockService::Begin(absl::FunctionRef<void()> post,
-                        const Completion& completion, const Grant* own) {
-  const auto is_alone = [&] {
-    const bool has_own =
-        own != nullptr && grants_.Find(own->token()) != nullptr;
-    return grants_.all().size() == (has_own ? 1U : 0U) &&
-           acquisitions_.empty() && questions_.empty() && !work_.is_closed() &&
-           !shutdown_.has_begun();
-  };
-  const auto is_answered = [&] { return completion.is_complete(); };
-  driver_->Begin({is_alone, post, is_answered});
-}
-
 void LockService::Acquire(RequestId request, AcquireRequest&& body,
                           HoldTerms&& terms, GrantCallback done) {
   if (shutdown_.has_left()) return done(Left(), nullptr);

@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -27,7 +26,6 @@
 #include "io/os/process_names.h"
 #include "io/service/call_gate.h"
 #include "io/service/caller_limits.h"
-#include "io/service/completion.h"
 #include "io/service/custodian_driver.h"
 #include "io/service/grant.h"
 #include "io/service/grant_table.h"
@@ -94,10 +92,6 @@ class LockService : private EngineDriver::Delegate,
   bool Post(EngineDriver::Task task) {
     return !is_forked() && driver_->Post(std::move(task));
   }
-  // See EngineDriver::Begin(). What `post` begins has no callback of the
-  // application, and concerns no grant except `own`, which may be null.
-  void Begin(absl::FunctionRef<void()> post, const Completion& completion,
-             const Grant* own);
   // Why Post() returned false. FailedPrecondition.
   absl::Status ClosedError() const { return gate_.ClosedError(); }
   bool IsOnThread() const { return driver_->IsOnThread(); }

@@ -14,6 +14,5 @@ room(
         "//io/os",
         "//io/secure",
         "//io/telemetry",
-        "@com_google_absl//absl/cleanup",
     ],
 )
