@@ -39,7 +39,7 @@ LossProof::LossProof(ClusterId cluster, std::vector<NodeId> ended,
       founders_(std::move(founders)) {}
 
 void LossProof::Observe(NodeId id, absl::string_view name,
-                        const PushPull& introduction) {
+                        const PushPull& introduction, const VotingRecord& own) {
   if (cluster_.IsNone()) return;
   const bool is_founder = !founders_.empty() &&
                           introduction.founders == founders_ && name != name_ &&
@@ -55,7 +55,7 @@ void LossProof::Observe(NodeId id, absl::string_view name,
     tokens_seen_ = std::max(tokens_seen_, introduction.token_base);
   }
   if (others_.size() >= kOthersMax && !others_.contains(id) &&
-      !MakeRoomFor(introduction.votes)) {
+      !MakeRoomFor(introduction.votes, own)) {
     return;
   }
   others_[id] = introduction.votes;
@@ -63,8 +63,9 @@ void LossProof::Observe(NodeId id, absl::string_view name,
 
 // After a power failure there may be thousands that never voted. Whoever tells
 // something tells it again.
-bool LossProof::MakeRoomFor(const VotingRecord& votes) {
-  const VotingRecord newest = FindNewest(VotingRecord());
+bool LossProof::MakeRoomFor(const VotingRecord& votes,
+                            const VotingRecord& own) {
+  const VotingRecord newest = FindNewest(own);
   const auto counts = [&newest](const VotingRecord& record) {
     return !record.voters.empty() ||
            absl::c_any_of(record.ids, [&newest](const NodeId& id) {

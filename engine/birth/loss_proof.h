@@ -47,8 +47,9 @@ class LossProof {
   LossProof(ClusterId cluster, std::vector<NodeId> ended,
             absl::string_view name, std::vector<std::string> founders);
 
-  // A process without a cluster has introduced itself.
-  void Observe(NodeId id, absl::string_view name, const PushPull& introduction);
+  // A process without a cluster has introduced itself. `own`: see below.
+  void Observe(NodeId id, absl::string_view name, const PushPull& introduction,
+               const VotingRecord& own);
 
   // `own`: what this node knows of the votes. It may still vote under the last
   // of those ids.
@@ -65,7 +66,7 @@ class LossProof {
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
-  bool MakeRoomFor(const VotingRecord& votes);
+  bool MakeRoomFor(const VotingRecord& votes, const VotingRecord& own);
   const VotingRecord& FindNewest(const VotingRecord& own) const;
   bool HasEnded(NodeId voter) const;
   size_t CountEnded(const std::vector<NodeId>& voters) const;

@@ -234,7 +234,7 @@ bool Bootstrap::MeetFounder(NodeCore& core, Metadata& metadata,
   NotePredecessor(core, metadata, list.sought);
   if (list.is_lost) metadata.RaiseQuarantine(list.session_ttl_max);
   NoteEnd(core, metadata, list.ended, list.is_lost);
-  loss_proof_.Observe(fact->id, fact->name, list);
+  loss_proof_.Observe(fact->id, fact->name, list, metadata.memory().votes);
   // The network may have kept what it said when it lived.
   const auto member = core.membership.others().find(fact->id);
   const bool has_failed = member != core.membership.others().end() &&
@@ -472,7 +472,8 @@ bool Bootstrap::AdmitFromOtherCluster(NodeCore& core, Metadata& metadata,
   }
   // It has been told ours, and answers with its own.
   if (list->sought == envelope.cluster) {
-    loss_proof_.Observe(envelope.from, /*name=*/"", *list);
+    loss_proof_.Observe(envelope.from, /*name=*/"", *list,
+                        metadata.memory().votes);
     return false;
   }
   // It has begun without this founder, which has agreed to that: without its

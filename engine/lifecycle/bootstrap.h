@@ -83,8 +83,8 @@ class Bootstrap {
   bool FoundByOrder(NodeCore& core, Metadata& metadata);
   void BeginWithMost() { birth_.BeginWithMost(); }
   // A process tells under which ids it voted in this node's cluster.
-  void NoteVotes(NodeId from, const PushPull& list) {
-    loss_proof_.Observe(from, /*name=*/"", list);
+  void NoteVotes(const Metadata& metadata, NodeId from, const PushPull& list) {
+    loss_proof_.Observe(from, /*name=*/"", list, metadata.memory().votes);
   }
 
   // True if the node must start over: its cluster has no leader, and it knows

@@ -91,7 +91,7 @@ LossRecovery::Loss LossRecovery::WeighVotes(const NodeCore& core,
                                             Bootstrap& bootstrap, NodeId from,
                                             const PushPull& list) {
   if (core.phase != Phase::kMember) return Loss::kNotKnown;
-  bootstrap.NoteVotes(from, list);
+  bootstrap.NoteVotes(metadata, from, list);
   // A person may have said so at another node, and be wrong: a short election
   // is no loss. Without the log a node does not know who votes.
   const bool has_no_leader = monitor.majority().is_watching()

@@ -49,11 +49,11 @@ class Seeker {
 
   Seeker& Meets(uint64_t id, const VotingRecord& votes,
                 ClusterId sought = kCluster) {
-    proof_.Observe(Id(100 + id), "", {.sought = sought, .votes = votes});
+    proof_.Observe(Id(100 + id), "", {.sought = sought, .votes = votes}, own_);
     return *this;
   }
   Seeker& MeetsFounder(const std::string& name, const PushPull& introduction) {
-    proof_.Observe(Id(200 + ++met_), name, introduction);
+    proof_.Observe(Id(200 + ++met_), name, introduction, own_);
     return *this;
   }
   bool Proves() const { return proof_.IsComplete(own_); }
@@ -212,17 +212,17 @@ TEST(LossProofTest, KeepsTheLongestQuarantineAndTheHighestValidToken) {
   PushPull introduction = {.sought = kCluster};
   introduction.session_ttl_max = absl::Seconds(30);
   introduction.token_base = FencingToken(99);
-  proof.Observe(Id(2), "n2", introduction);
+  proof.Observe(Id(2), "n2", introduction, {});
   introduction.session_ttl_max = absl::Seconds(10);
   introduction.token_base = FencingToken(limits::kTokenFloorMax + 1);
-  proof.Observe(Id(3), "n3", introduction);
+  proof.Observe(Id(3), "n3", introduction, {});
   EXPECT_EQ(proof.quarantine(), absl::Seconds(30));
   EXPECT_EQ(proof.tokens_seen(), FencingToken(99));
 }
 
 TEST(LossProofTest, WithoutAClusterNothingIsCollected) {
   LossProof proof;
-  proof.Observe(Id(2), "n2", {.session_ttl_max = absl::Seconds(30)});
+  proof.Observe(Id(2), "n2", {.session_ttl_max = absl::Seconds(30)}, {});
   EXPECT_EQ(proof.quarantine(), absl::ZeroDuration());
   EXPECT_EQ(proof.Find(Votes(1, 1, 1, {1})).voters, 0U);
 }
@@ -232,6 +232,13 @@ TEST(LossProofTest, AFullProofStillUpdatesAProcessThatItKnows) {
   for (uint64_t id = 100; id < 200; ++id)
     seeker.Meets(id, Votes(id, 1, 1, {1, 2, 3}));
   EXPECT_TRUE(seeker.Meets(100, Votes(2, 1, 1, {1, 2, 3})).Proves());
+}
+
+TEST(LossProofTest, AFullProofAdmitsAVoterThatOnlyThisNodeKnowsOf) {
+  Seeker seeker(Votes(1, 1, 1, {1, 2, 3, 4, 5}));
+  for (uint64_t id = 100; id < 200; ++id) seeker.Meets(id, Votes(id, 0, 0, {}));
+  EXPECT_FALSE(seeker.Meets(2, Votes(2, 0, 0, {})).Proves());
+  EXPECT_TRUE(seeker.Meets(3, Votes(3, 0, 0, {})).Proves());
 }
 
 TEST(LossProofTest, ProcessesThatNeverVotedDisplaceNoRecord) {
