@@ -75,6 +75,11 @@ class RunnerTest(unittest.TestCase):
         (self.tree.checkout / "a.py").write_text(CASES)
         self.assertTrue(self.tree.is_unchanged(["*.py"]))
 
+    def test_no_run_finds_the_temporary_files_of_another(self):
+        script = 'cd "${TEST_TMPDIR:?}" && ls && touch fence'
+        for _ in range(2):
+            self.assertEqual(self.tree.run(["sh", "-c", script]), (0, ""))
+
     def test_a_checkout_without_the_history_is_explained(self):
         with self.assertRaisesRegex(Failure, "whole history"):
             self.tree.extract("0" * 40)

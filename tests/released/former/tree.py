@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import tempfile
 
 # These come from the release. The manual does too, because tests run its examples.
 FORMER_FOLDERS = ["tests", "tools/docs"]
@@ -72,6 +73,8 @@ class Tree:
 
     def run(self, command, folder=".", **variables):
         """Returns the exit code and the output."""
+        # Without it GoogleTest uses /tmp, where a test would find the files of its last run.
+        variables["TEST_TMPDIR"] = tempfile.mkdtemp(dir=self.top)
         # A pipe would stay open as long as any process that the command has left behind.
         with open(self.top / "output", "w+", errors="replace") as output:
             process = subprocess.Popen(
