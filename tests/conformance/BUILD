@@ -17,24 +17,46 @@ filegroup(
 )
 
 [sh_test(
-    name = name + "_test",
+    name = name + "_core_test",
     timeout = "long",
     srcs = ["//tests/tools/python:python_test.sh"],
     args = [
         "tests/conformance/clients_test.py",
+        "core",
         column,
     ],
     data = [
         ":suite",
         "//tests/conformance/adapters/cpp:adapter",
     ] + client,
-    tags = ALONE + tags,
+    tags = tags,
 ) for name, column, client, tags in [
     ("commands", "commands", [], []),
     ("cpp", "C++", [], []),
     ("go", "Go", ["//tests/tools/go:programs"], ["uninstrumented"]),
     ("python", "Python", ["//tools/python"], ["uninstrumented"]),
 ]]
+
+sh_test(
+    name = "processes_test",
+    timeout = "long",
+    srcs = ["//tests/tools/python:python_test.sh"],
+    args = [
+        "tests/conformance/clients_test.py",
+        "processes",
+        "commands",
+        "C++",
+        "Go",
+        "Python",
+    ],
+    data = [
+        ":suite",
+        "//tests/conformance/adapters/cpp:adapter",
+        "//tests/tools/go:programs",
+        "//tools/python",
+    ],
+    tags = ALONE,
+)
 
 sh_test(
     name = "coverage_test",

@@ -1,10 +1,13 @@
 """This project's clients pass the suite, and have the defaults that the manual gives them.
 
-    clients_test.py COLUMN [ADAPTER...]
+    clients_test.py core COLUMN                 the rules in virtual time
+    clients_test.py processes COLUMN...         the other rules, and the defaults
+    clients_test.py defaults COLUMN ADAPTER...  only the defaults
 
-COLUMN is one of tools/docs/clients.md. With an adapter, it checks only that column.
+COLUMN is one of tools/docs/clients.md.
 """
 
+import concurrent.futures
 import contextlib
 import os
 import re
@@ -32,6 +35,7 @@ CLIENTS = {
     "Python": (python("python_client"), python("python_core"), python("python_client", "--double")),
     "Go": ([GO], [GO, "--core"], [GO, "--double"]),
 }
+INSTRUMENTED = {"C++", "commands"}
 
 
 def check_manual(name, site, adapter):
@@ -55,17 +59,34 @@ def check_manual(name, site, adapter):
     expect(owner == column["default owner"], f"the default owner is {owner}")
 
 
-def main(name, *adapter):
+def check_core(name):
+    _, core, _ = CLIENTS[name]
+    return bool(suite.run(core, ["core"]) + suite.run_histories(core, reference=[CPP, "--core"]))
+
+
+def check_client(name):
+    adapter, _, double = CLIENTS[name]
     with suite.open_site(PROGRAM) as site:
-        if adapter:
-            return check_manual(name, site, adapter)
-        adapter, core, double = CLIENTS[name]
-        broken = suite.run(core, ["core"]) + suite.run_histories(core, reference=[CPP, "--core"])
-        broken += suite.run(adapter, ["agents", "any"], site)
-        broken += suite.run(double, ["any", "double"]) if double else []
         check_manual(name, site, adapter)
-        return bool(broken)
+        broken = suite.run(adapter, ["agents", "any"], site, label=f"{name}: ")
+    if double:
+        broken += suite.run(double, ["any", "double"], label=f"{name}'s double: ")
+    return broken
+
+
+def check_processes(*names):
+    """Each client has rules that wait for a minute, so the clients are checked together."""
+    if "CACHALOT_SANITIZED" in os.environ:
+        names = [name for name in names if name in INSTRUMENTED]
+    with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
+        return any(list(pool.map(check_client, names)))
+
+
+def check_defaults(name, *adapter):
+    with suite.open_site(PROGRAM) as site:
+        check_manual(name, site, adapter)
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    checks = {"core": check_core, "processes": check_processes, "defaults": check_defaults}
+    sys.exit(checks[sys.argv[1]](*sys.argv[2:]))

@@ -3,6 +3,7 @@
 import argparse
 import concurrent.futures
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -51,6 +52,8 @@ __all__ = [
 SEEDS = range(1, 61)
 # The rules for processes mostly wait. More may be open, if they only wait for a minute to pass.
 _RUNNING_MAX, _OPEN_MAX = 12, 32
+# Shared by all clients that one process checks.
+_TURN = threading.Semaphore(_RUNNING_MAX)
 
 
 @contextlib.contextmanager
@@ -84,36 +87,39 @@ def rules_of(kinds, prefix=""):
     return sorted(rules, key=lambda rule: rule.name)
 
 
-def _report(rules, features, make_world, parallel):
+def _report(rules, features, make_world, parallel, label):
+    def say(line):
+        print(f"{label}{line}\n", end="", flush=True)
+
     chosen = [rule for rule in rules if rule.needs <= features]
     with concurrent.futures.ThreadPoolExecutor(parallel) as pool:
         results = {rule.check: pool.submit(check, rule, make_world) for rule in chosen}
         for rule in rules:
             if rule not in chosen:
                 lacking = ", ".join(rule.needs - features)
-                print(f"skipped {rule.name}: {rule.title} (exempt from {lacking})")
+                say(f"skipped {rule.name}: {rule.title} (exempt from {lacking})")
             elif isinstance(reason := results[rule.check].exception(), Skipped):
                 chosen.remove(rule)
-                print(f"skipped {rule.name}: {rule.title} ({reason})")
+                say(f"skipped {rule.name}: {rule.title} ({reason})")
             elif complaint := results[rule.check].result():
-                print(f"BROKEN  {rule.name}: {rule.title}: {complaint}", flush=True)
+                say(f"BROKEN  {rule.name}: {rule.title}: {complaint}")
             else:
-                print(f"ok      {rule.name}: {rule.title}", flush=True)
+                say(f"ok      {rule.name}: {rule.title}")
     broken = [rule for rule in chosen if results[rule.check].result()]
-    print(f"{len(chosen) - len(broken)} rules kept, {len(broken)} broken", flush=True)
+    say(f"{len(chosen) - len(broken)} rules kept, {len(broken)} broken")
     return broken
 
 
-def run(command, kinds, site=None, prefix=""):
-    """Prints a line for each rule, and returns the broken ones."""
+def run(command, kinds, site=None, prefix="", label=""):
+    """Prints a line for each rule, which begins with `label`, and returns the broken ones."""
     rules = rules_of(kinds, prefix)
     if not rules:
         raise SystemExit(f"no rule begins with {prefix!r}")
     if "core" not in kinds:
-        features, turn = features_of(site, command), threading.Semaphore(_RUNNING_MAX)
-        return _report(rules, features, lambda stack: World(site, command, stack, turn), _OPEN_MAX)
+        make_world = functools.partial(World, site, command, turn=_TURN)
+        return _report(rules, features_of(site, command), make_world, _OPEN_MAX, label)
     with CoreAdapter(command) as adapter:
-        return _report(rules, adapter.features, lambda _: VirtualWorld(adapter), 1)
+        return _report(rules, adapter.features, lambda _: VirtualWorld(adapter), 1, label)
 
 
 def run_histories(command, seeds=SEEDS, reference=None, trace=None):

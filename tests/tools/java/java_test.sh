@@ -113,7 +113,7 @@ test_conformance() {
     -- "${run[@]}" CoreAdapter
   "${suite[@]}" --double -- "${run[@]}" Adapter --double
   "${suite[@]}" --cachalot "$program" -- "${run[@]}" Adapter
-  CACHALOT_PROGRAM=$program /usr/bin/python3 -m tests.conformance.clients_test Java "${run[@]}" Adapter
+  CACHALOT_PROGRAM=$program /usr/bin/python3 -m tests.conformance.clients_test defaults Java "${run[@]}" Adapter
 }
 
 tools/java/build.sh "$work/dist"

@@ -110,7 +110,7 @@ suite --cachalot "$program" -- node "$PWD/adapter.mjs"
 suite --double -- node "$PWD/adapter.mjs" --double
 suite --core --reference "tests/conformance/adapters/cpp/adapter --core" \
   -- node "$PWD/core_adapter.mjs"
-(cd "$top" && CACHALOT_PROGRAM=$program /usr/bin/python3 -m tests.conformance.clients_test Node.js \
+(cd "$top" && CACHALOT_PROGRAM=$program /usr/bin/python3 -m tests.conformance.clients_test defaults Node.js \
   node "$work/project/adapter.mjs")
 
 echo "== mutants"

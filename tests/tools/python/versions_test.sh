@@ -17,7 +17,8 @@ for package in "python=${oldest}" python python-freethreading; do
     --override-channels --channel conda-forge "${package}"
   "${prefix}/bin/python" -VV
   export ADAPTER_PYTHON="${prefix}/bin/python"
-  tests/tools/python/python_test.sh tests/conformance/clients_test.py Python
+  tests/tools/python/python_test.sh tests/conformance/clients_test.py core Python
+  tests/tools/python/python_test.sh tests/conformance/clients_test.py processes Python
   # These tests need unittest of Python 3.11.
   if [[ "${package}" != *=* ]]; then
     PYTHON="${ADAPTER_PYTHON}" tests/tools/python/python_test.sh tests/tools/python/misuse_test.py
