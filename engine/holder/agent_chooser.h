@@ -97,6 +97,8 @@ class AgentChooser {
   // Null if there is none.
   const Link* active() const { return Find(active_); }
   const Link* Find(LinkId id) const;
+  // None until an agent in use has named one.
+  ClusterId cluster() const { return pin_.cluster(); }
   // Its agent has yet to join a cluster, which may not be the holder's.
   bool MayBeForeign(const Link& link) const {
     return pin_.is_known() && link.greeting.has_value() &&

@@ -27,6 +27,7 @@ class ClusterPin {
   void NoteReachable(FastInstant now, bool is_reachable);
 
   bool is_known() const { return !cluster_.IsNone(); }
+  ClusterId cluster() const { return cluster_; }
 
  private:
   std::optional<std::string> name_;

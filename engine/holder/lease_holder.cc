@@ -149,7 +149,7 @@ void LeaseHolder::Close(FastInstant now, LossReason reason) {
   }
   while (!leases_.empty()) GiveUp(now, leases_.begin()->second, reason);
   const FastInstant end = now + options_.request_timeout;
-  for (GiveBack& release : give_backs_) release.give_up_at = end;
+  for (OwedRelease& release : give_backs_) release.give_up_at = end;
   for (auto& [number, call] : calls_) {
     if (call.give_up_at == FastInstant::Never()) continue;
     call.give_up_at = std::min(call.give_up_at, end);
@@ -228,7 +228,7 @@ void LeaseHolder::SendGiveBacks(FastInstant now) {
       GiveUp(now, *anchor, LossReason::kReleased);
   }
   while (!give_backs_.empty() && own_calls_open_ < kOwnCallsMax) {
-    GiveBack release = std::move(give_backs_.front());
+    OwedRelease release = std::move(give_backs_.front());
     give_backs_.pop_front();
     BeginOwn(now, MakeRelease(std::move(release.body), release.is_portable),
              release.give_up_at);
@@ -466,7 +466,7 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
 // --- Connections -------------------------------------------------------------
 
 AgentChooser::Needs LeaseHolder::FindNeeds() const {
-  return {.is_busy = !is_idle(),
+  return {.is_busy = !is_idle() || !stranded_.empty(),
           .has_grants = !leases_.empty(),
           .member = immovable_ > 0 ? immovable_at_ : NodeId(),
           .span = span_min_,
@@ -506,7 +506,10 @@ void LeaseHolder::OnReply(FastInstant now, LinkId link, AgentReply&& reply) {
   if (chooser_.Find(link) == nullptr) return;
   if (reply.id == AgentChooser::kGreetingId) {
     const size_t closes = out_.closes.size();
+    const ClusterId cluster = chooser_.cluster();
     chooser_.OnGreeting(now, link, reply, FindNeeds(), out_);
+    if (!cluster.IsNone() && cluster != chooser_.cluster())
+      OnClusterChanged(now, cluster);
     return FollowChooser(now, closes);
   }
   chooser_.NoteHeard(now, link, reply.answer.outcome == Outcome::kLeaving);
@@ -621,6 +624,7 @@ void LeaseHolder::OnTime(FastInstant now) {
         now, searching_,
         {.outcome = Outcome::kNotHeld, .text = calls_.at(searching_).refusal});
   }
+  stranded_.Expire(now);
   SendGiveBacks(now);
   const Link* const link = chooser_.active();
   if (link != nullptr) SendUpkeep(now, *link);
@@ -667,7 +671,7 @@ void LeaseHolder::CheckInvariants() const {
   }
   CHECK(own == own_calls_open_);
   CHECK(std::exchange(timers, 0) == call_timers_.size());
-  for (const GiveBack& release : give_backs_)
+  for (const OwedRelease& release : give_backs_)
     immovable += release.is_portable ? 0U : 1U;
   for (const auto& [token, lease] : leases_) {
     immovable += lease.is_portable ? 0U : 1U;

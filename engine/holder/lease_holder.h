@@ -21,6 +21,7 @@
 #include "engine/holder/lease.h"
 #include "engine/holder/lease_sharing.h"
 #include "engine/holder/pending_requests.h"
+#include "engine/holder/stranded_locks.h"
 #include "engine/types/request.h"
 
 namespace cachalot {
@@ -123,13 +124,6 @@ class LeaseHolder final : private LeaseSharing::Holder {
   using Sent = PendingRequests::Sent;
   using Timers = ChunkedMap<std::pair<FastInstant, RequestId>, std::monostate>;
 
-  // A release of the holder's own that waits for its turn.
-  struct GiveBack {
-    ReleaseRequest body;
-    bool is_portable = false;
-    FastInstant give_up_at;
-  };
-
   // Calls: lease_holder.cc.
   GrantTerms Terms(absl::Duration ttl) const;
   ClientRequest MakeAcquire(AcquireRequest&& lock,
@@ -190,6 +184,8 @@ class LeaseHolder final : private LeaseSharing::Holder {
   // Ends its validity, and tells the application.
   void Lose(FastInstant now, Lease& lease, LossReason reason);
   void GiveUp(FastInstant now, Lease& lease, LossReason reason) override;
+  OwedRelease ReleaseOf(FastInstant now, const Lease& lease) const;
+  void OnClusterChanged(FastInstant now, ClusterId former);
   // The call needs the agent to have the lock. Ends no lease.
   void NoteUse(FastInstant now, FencingToken token, RequestId call);
   const std::string* FindScope(absl::string_view key) const override;
@@ -210,7 +206,8 @@ class LeaseHolder final : private LeaseSharing::Holder {
   Timers call_timers_;
   uint64_t own_calls_ = 0;
   size_t own_calls_open_ = 0;
-  std::deque<GiveBack> give_backs_;
+  std::deque<OwedRelease> give_backs_;  // they wait for their turn
+  StrandedLocks stranded_;
   uint64_t last_write_ = 0;
   RequestId searching_;  // the acquire for which agents have been passed over
 

@@ -355,18 +355,44 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
   stalled_since_ = FastInstant::Never();
 }
 
-void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {
+OwedRelease LeaseHolder::ReleaseOf(FastInstant now, const Lease& lease) const {
   const FastInstant timeout = now + options_.request_timeout;
-  give_backs_.push_back(
-      {.body = {.key = lease.key,
-                .token = lease.token,
-                .is_lost = lease.is_handed_out()},
-       .is_portable = lease.is_portable,
-       .give_up_at = lease.is_portable
-                         ? std::max({timeout, lease.lease_end, now + lease.ttl})
-                         : timeout});
+  return {.body = {.key = lease.key,
+                   .token = lease.token,
+                   .is_lost = lease.is_handed_out()},
+          .is_portable = lease.is_portable,
+          .give_up_at = lease.is_portable ? std::max({timeout, lease.lease_end,
+                                                      now + lease.ttl})
+                                          : timeout};
+}
+
+void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {
+  give_backs_.push_back(ReleaseOf(now, lease));
   if (!lease.is_portable) ++immovable_;
   Lose(now, lease, reason);
+}
+
+void LeaseHolder::OnClusterChanged(FastInstant now, ClusterId former) {
+  if (is_closed_) return;
+  for (const auto& [token, lease] : leases_)
+    stranded_.Add(former, ReleaseOf(now, lease));
+  for (const OwedRelease& release : give_backs_) stranded_.Add(former, release);
+  for (const auto& [number, call] : calls_) {
+    if (!call.is<GrantRequest::Release>()) continue;
+    const ClientRequest& request = call.request;
+    const auto& release = *request.as<GrantRequest::Release>();
+    stranded_.Add(former, {{.key = absl::StrCat(request.key()),
+                            .token = request.token(),
+                            .heir = release.heir,
+                            .is_lost = release.is_lost},
+                           request.is_portable,
+                           call.give_up_at});
+  }
+  for (OwedRelease& release : stranded_.Take(chooser_.cluster())) {
+    // The application still has the others, and releases them itself.
+    if (!leases_.contains(release.body.token))
+      give_backs_.push_back(std::move(release));
+  }
 }
 
 void LeaseHolder::NoteUse(FastInstant now, FencingToken token, RequestId call) {

@@ -869,6 +869,7 @@ mutants(
             "//engine/holder:lease_holder.cc": [
                 "lost_lock_is_renewed",
                 "release_given_up_with_its_answer",
+                "stranded_lock_is_forgotten",
             ],
             "//engine/holder:lock_search.cc": ["search_ends_at_the_first_agent"],
             "//engine/holder:lease_holder_leases.cc": [

@@ -134,6 +134,52 @@ TEST_F(LeaseHolderTest, AReleaseWaitsUntilItsAgentHasJoinedTheCluster) {
   EXPECT_EQ(Count(kRelease), 1);
 }
 
+class StrandedLockTest : public LeaseHolderTest {
+ protected:
+  StrandedLockTest() { Hold(); }
+
+  void MoveAgentTo(uint64_t cluster) {
+    greetings_[0].cluster = ClusterId{0, cluster};
+    Pass(absl::Seconds(2));
+  }
+  void Release() { Submit(2, ReleaseRequest{"key", token_}); }
+};
+
+TEST_F(StrandedLockTest, IsReleasedWhenItsClusterIsBack) {
+  MoveAgentTo(2);
+  Release();
+  Fail(kRelease, Outcome::kNotHeld);
+  EXPECT_TRUE(holder_.is_idle());
+  MoveAgentTo(3);
+  EXPECT_EQ(Count(kRelease), 1u);
+  MoveAgentTo(1);
+  EXPECT_EQ(Count(kRelease), 2u);
+  EXPECT_EQ(Last(kRelease).request.token, token_);
+}
+
+TEST_F(StrandedLockTest, AReleaseThatWasUnderWayIsRepeated) {
+  Release();
+  MoveAgentTo(2);
+  Fail(kRelease, Outcome::kNotHeld);
+  MoveAgentTo(1);
+  EXPECT_EQ(Count(kRelease), 2u);
+}
+
+TEST_F(StrandedLockTest, IsNotReleasedUnderTheApplication) {
+  MoveAgentTo(2);
+  MoveAgentTo(1);
+  EXPECT_NE(holder_.Find(token_), nullptr);
+  EXPECT_EQ(Count(kRelease), 0u);
+}
+
+TEST_F(StrandedLockTest, IsForgottenWhenItsLeaseHasEnded) {
+  MoveAgentTo(2);
+  Release();
+  Fail(kRelease, Outcome::kNotHeld);
+  Pass(kLease);
+  EXPECT_EQ(holder_.NextDeadline(), FastInstant::Never());
+}
+
 TEST_F(LeaseHolderTest, AnAgentThatIsNotUsedDoesNotChooseTheCluster) {
   greetings_[0].cluster = ClusterId();
   greetings_[1].cluster = ClusterId{0, 2};
