@@ -17,6 +17,7 @@ room(
         "//io/service",
         "//io/telemetry",
         "//io/thin",
+        "@com_google_absl//absl/cleanup",
     ],
 )
 

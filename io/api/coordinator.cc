@@ -11,7 +11,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/types/survival.h"
 #include "io/api/coordinator_parts.h"
-#include "io/os/fork_guard.h"
 #include "io/service/blocking.h"
 #include "io/service/lock_service.h"
 #include "io/service/seed_watch.h"
@@ -37,34 +36,17 @@ absl::StatusOr<std::unique_ptr<Coordinator>> Coordinator::Over(
 
 namespace {
 
-// The outermost WorkScope of a service in this thread.
-struct Work {
-  const WorkScope* scope;
-  const LockService* service;
-  Work* next;
-  // The ends that it has called for.
-  std::vector<std::shared_future<absl::Status>> ends = {};
-};
-
-// The link to that of `service`, or the last link. Each scope deletes its own,
-// because a static object of the library must not have a destructor.
-Work*& FindWork(const LockService* service) {
-  thread_local Work* first = nullptr;
-  Work** link = &first;
-  while (*link != nullptr && (*link)->service != service) link = &(*link)->next;
-  return *link;
-}
-
 // Waits for the end that `begin(done)` begins. That end waits for all work, so
 // work that calls for it waits only once it has returned.
 template <typename Begin>
 absl::Status AwaitEnd(const std::shared_ptr<LockService>& service,
                       Begin begin) {
-  Work* const work = FindWork(service.get());
-  if (work == nullptr || service->is_forked())
+  WorkScope* const work = WorkScope::Outermost(*service);
+  if (work == nullptr)
     return RunBlocking<absl::Status>(service, std::move(begin));
   std::promise<absl::Status> promise;
-  const auto end = work->ends.emplace_back(promise.get_future());
+  const std::shared_future<absl::Status> end = promise.get_future();
+  work->Defer(end);
   begin([promise = std::move(promise)](absl::Status status) mutable {
     promise.set_value(std::move(status));
   });
@@ -79,35 +61,6 @@ absl::Status AwaitEnd(const std::shared_ptr<LockService>& service,
 }
 
 }  // namespace
-
-WorkScope::WorkScope(const HeldLock& lock)
-    : service_(lock.service_), grant_(lock.grant_) {
-  if (Work*& work = FindWork(service_.get()); work == nullptr)
-    work = new Work{this, service_.get(), nullptr};
-  // A member that leaves after a revocation waits for the validity, too.
-  grant_->NoteRead();
-  if (service_->work().BeginWork(*grant_)) return;
-  status_ = absl::FailedPreconditionError(
-      "this member has left, or is leaving: create a new one");
-}
-
-WorkScope::~WorkScope() {
-  std::unique_ptr<Work> own;
-  if (Work*& work = FindWork(service_.get());
-      work != nullptr && work->scope == this) {
-    own.reset(std::exchange(work, work->next));
-  }
-  if (service_->is_forked()) {
-    KeepForever(std::move(service_));
-    KeepForever(std::move(grant_));
-    return;
-  }
-  grant_->EndWork();
-  // Each turn advances the drain.
-  if (service_->work().is_closed()) static_cast<void>(service_->Post([] {}));
-  if (own == nullptr) return;
-  for (const auto& end : own->ends) end.wait();
-}
 
 Coordinator::Coordinator(std::unique_ptr<CoordinatorParts> parts)
     : AsyncCoordinator(std::move(parts)) {}

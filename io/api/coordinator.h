@@ -19,6 +19,7 @@
 #include "io/api/held_lock.h"
 #include "io/api/run_result.h"
 #include "io/api/time_span.h"
+#include "io/api/work_scope.h"
 #include "io/telemetry/log.h"
 
 // Cachalot in a process: one member of a cluster, and the locks it takes.
@@ -121,6 +122,7 @@ class Coordinator : public AsyncCoordinator {
 
  private:
   friend class CoordinatorPeer;  // tests/io/judge
+  friend class RunnerScope;
 
   // A coordinator of what `driver` runs, with the part of the options that is
   // not the driver's.

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/types/limits.h"
+#include "io/api/work_scope.h"
 #include "io/os/fork_guard.h"
 #include "io/service/blocking.h"
 #include "io/service/lock_service.h"
@@ -48,6 +49,7 @@ HeldLock::HeldLock(std::shared_ptr<LockService> service,
 
 HeldLock& HeldLock::operator=(HeldLock&& other) noexcept {
   if (this == &other) return *this;
+  WorkScope::NoteAssignment(*this, other);
   GiveUp();
   service_ = std::move(other.service_);
   grant_ = std::move(other.grant_);

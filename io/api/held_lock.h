@@ -46,7 +46,7 @@ class [[nodiscard]] HeldLock {
   HeldLock& operator=(HeldLock&& other) noexcept;
   ~HeldLock();
 
-  // REQUIRES of all that follows: not moved from.
+  // REQUIRES of all that follows: not moved from, and not detached.
 
   const std::string& key() const { return grant_->key(); }
   const std::string& owner() const { return grant_->owner(); }
@@ -137,24 +137,6 @@ class [[nodiscard]] HeldLock {
 
   std::shared_ptr<LockService> service_;
   std::shared_ptr<Grant> grant_;
-};
-
-// For RunUnderLock() and RunCron(): work under a lock, in this thread. While it
-// exists, the member does not end (tools/docs/contract.md, rule 1.3).
-class WorkScope {
- public:
-  explicit WorkScope(const HeldLock& lock);
-  WorkScope(const WorkScope&) = delete;
-  WorkScope& operator=(const WorkScope&) = delete;
-  ~WorkScope();
-
-  // FailedPrecondition: the member is ending, so the work must not begin.
-  const absl::Status& status() const { return status_; }
-
- private:
-  std::shared_ptr<LockService> service_;
-  std::shared_ptr<Grant> grant_;
-  absl::Status status_;
 };
 
 }  // namespace cachalot

@@ -13,6 +13,7 @@ IO_HEADERS = [
     "//io/api:run_result.h",
     "//io/api:time_span.h",
     "//io/api:version.h",
+    "//io/api:work_scope.h",
     "//io/discovery:host_lookup.h",
     "//io/discovery:seed_timing.h",
     "//io/recipes:barrier.h",

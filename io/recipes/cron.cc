@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "engine/jobs/job_status.h"
 #include "engine/jobs/scheduler.h"
+#include "io/api/work_scope.h"
 #include "io/os/clock.h"
 #include "io/recipes/coordinator_requests.h"
 #include "io/recipes/host_name.h"
@@ -20,12 +21,16 @@ class CronDriver {
   using Job = absl::FunctionRef<absl::Status(const CronRun&)>;
 
   CronDriver(Coordinator* coordinator, Job job)
-      : requests_(coordinator, &clock_), job_(job) {}
+      : scope_(*coordinator), requests_(coordinator, &clock_), job_(job) {}
 
   absl::Status Run(JobOptions options, const std::stop_token& stop) {
     const std::stop_callback wake(stop, [this] { requests_.Wake(); });
     scheduler_.Configure(Now(), {std::move(options)});
     while (true) {
+      if (const absl::Status ending = scope_.status(); !ending.ok()) {
+        if (!stop.stop_requested()) error_.Update(ending);
+        scheduler_.Stop(Now(), absl::ZeroDuration());
+      }
       if (stop.stop_requested() || !error_.ok())
         scheduler_.Stop(Now(), absl::InfiniteDuration());
       scheduler_.OnTime(Now());
@@ -58,7 +63,11 @@ class CronDriver {
         error_.Update(why);
     }
     for (const StartRun& run : out.starts) {
-      scheduler_.OnRunEnded(Now(), run.job, Execute(run));
+      const int exit_code = Execute(run);
+      // Before the scheduler records a tick that cannot run here.
+      if (!scope_.status().ok())
+        scheduler_.Stop(Now(), absl::InfiniteDuration());
+      scheduler_.OnRunEnded(Now(), run.job, exit_code);
       scheduler_.OnLockUnused(Now(), run.job);
     }
     return !out.starts.empty() || !out.messages.empty();
@@ -68,13 +77,14 @@ class CronDriver {
     const HeldLock* const lock = requests_.Find(run.token);
     if (lock == nullptr || lock->state() == Belief::kLost)
       return JobRun::kInterrupted;
-    const WorkScope work(*lock);
-    if (!work.status().ok()) return JobRun::kInterrupted;
-    const absl::Status result = job_({run.tick, run.attempt, *lock});
-    if (lock->state() == Belief::kLost) return JobRun::kInterrupted;
+    absl::Status result;
+    const auto job = [&] { result = job_({run.tick, run.attempt, *lock}); };
+    if (!scope_.Run(*lock, job) || lock->state() == Belief::kLost)
+      return JobRun::kInterrupted;
     return result.ok() ? 0 : 1;
   }
 
+  RunnerScope scope_;
   Clock clock_;
   CoordinatorRequests requests_;
   const Job job_;

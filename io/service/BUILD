@@ -6,6 +6,7 @@ room(
         "//engine/agent",
         "//engine/base",
         "//engine/client",
+        "//engine/jobs",
         "//engine/record",
         "//engine/storage",
         "//engine/types",

@@ -100,6 +100,10 @@ class Grant {
     std::thread::id self = std::this_thread::get_id();
     WorkerOfLock().compare_exchange_strong(self, {});
   }
+  // True also of two uses of one cached lock.
+  bool IsSameLock(Grant& other) {
+    return &WorkerOfLock() == &other.WorkerOfLock();
+  }
   // Remaining() of the lock's own lease, without the session's.
   absl::Duration LeaseRemaining(FastInstant now);
   // kLost as soon as nothing remains, though the news may not be out yet.

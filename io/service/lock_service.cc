@@ -11,6 +11,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/in_place.h"
+#include "engine/jobs/job_status.h"
 #include "engine/types/limits.h"
 #include "engine/types/survival.h"
 #include "io/service/service_log.h"
@@ -50,6 +51,11 @@ bool IsRead(const Request& body) {
          std::holds_alternative<ListWaitersRequest>(body) ||
          std::holds_alternative<GetRequest>(body) ||
          std::holds_alternative<ListMembersRequest>(body);
+}
+
+// A runner needs this lock to record its last run while the member ends.
+bool IsJobStatus(const std::string& key) {
+  return key.ends_with(kJobStatusSuffix);
 }
 
 Answer Closed(Outcome outcome) { return {.outcome = outcome, .text = kClosed}; }
@@ -120,7 +126,8 @@ void LockService::Stop() {
 void LockService::Acquire(RequestId request, AcquireRequest&& body,
                           HoldTerms&& terms, GrantCallback done) {
   if (shutdown_.has_left()) return done(Left(), nullptr);
-  if (work_.is_draining()) return done(Leaving(), nullptr);
+  if (work_.is_draining() && !IsJobStatus(body.key))
+    return done(Leaving(), nullptr);
   if (std::string fault = FindFault(body, terms); !fault.empty()) {
     return done(Refused(Outcome::kInvalid, std::move(fault)), nullptr);
   }
@@ -282,7 +289,7 @@ Answer LockService::StopUnlessNeeded(bool is_needed) {
 
 void LockService::FinishWork(std::thread::id caller, WorkDrain::Next next) {
   const auto awaited = work_.Begin(grants_, caller, std::move(next));
-  if (awaited.empty()) return work_.Advance(grants_);
+  if (awaited.empty() && !work_.has_runners()) return work_.Advance(grants_);
   for (const std::shared_ptr<Grant>& grant : awaited) {
     if (grant->is_cached() && cache_.Recall(grant->token())) {
       GiveBack(*grant);
@@ -293,7 +300,9 @@ void LockService::FinishWork(std::thread::id caller, WorkDrain::Next next) {
   // The work may be waiting for one of these. A question that is no watch
   // cannot be withdrawn.
   std::vector<RequestId> waits;
-  for (const auto& [request, unused] : acquisitions_) waits.push_back(request);
+  for (const auto& [request, acquisition] : acquisitions_) {
+    if (!IsJobStatus(acquisition.key)) waits.push_back(request);
+  }
   for (const auto& [request, unused] : questions_) waits.push_back(request);
   for (const RequestId request : waits) Withdraw(request);
 }

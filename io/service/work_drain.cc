@@ -3,6 +3,45 @@
 #include <utility>
 
 namespace cachalot {
+namespace {
+
+std::vector<std::shared_ptr<Grant>> LocksOfWork(const GrantTable& grants,
+                                                std::thread::id except) {
+  std::vector<std::shared_ptr<Grant>> locks;
+  for (const auto& [token, grant] : grants.all()) {
+    const std::thread::id worker = grant->worker();
+    if (worker != std::thread::id() && worker != except) locks.push_back(grant);
+  }
+  return locks;
+}
+
+}  // namespace
+
+void WorkDrain::AddScope(std::thread::id thread, WorkScope* scope) {
+  const absl::MutexLock lock(&mutex_);
+  scopes_.emplace(thread, scope);
+}
+
+void WorkDrain::RemoveScope(std::thread::id thread, const WorkScope* scope) {
+  const absl::MutexLock lock(&mutex_);
+  auto entry = scopes_.lower_bound(thread);
+  while (entry->second != scope) ++entry;
+  scopes_.erase(entry);
+}
+
+WorkScope* WorkDrain::FindScope(
+    absl::FunctionRef<bool(const WorkScope&)> matches) {
+  if (!has_work_) return nullptr;
+  const absl::MutexLock lock(&mutex_);
+  auto [entry, end] = scopes_.equal_range(std::this_thread::get_id());
+  while (entry != end && !matches(*entry->second)) ++entry;
+  return entry == end ? nullptr : entry->second;
+}
+
+void WorkDrain::CountRunner(int change) {
+  has_work_ = true;
+  runners_ += change;
+}
 
 // Each of these two writes before it reads, so one of them sees the other.
 bool WorkDrain::BeginWork(Grant& grant) {
@@ -20,14 +59,8 @@ std::vector<std::shared_ptr<Grant>> WorkDrain::Begin(const GrantTable& grants,
                                                      std::thread::id caller,
                                                      Next next) {
   std::vector<std::shared_ptr<Grant>> awaited;
-  if (Close()) {
-    for (const auto& [token, grant] : grants.all()) {
-      const std::thread::id worker = grant->worker();
-      if (worker != std::thread::id() && worker != caller)
-        awaited.push_back(grant);
-    }
-  }
-  drains_.push_back({awaited, std::move(next)});
+  if (Close()) awaited = LocksOfWork(grants, caller);
+  drains_.push_back({awaited, caller, std::move(next)});
   return awaited;
 }
 
@@ -39,7 +72,11 @@ void WorkDrain::Advance(const GrantTable& grants) {
             grants.Find(awaited.back()->token()) == nullptr)) {
       awaited.pop_back();
     }
-    if (!awaited.empty()) {
+    // Work may have converted its lock into another.
+    if (awaited.empty() && has_work_)
+      awaited = LocksOfWork(grants, drain->caller);
+    // In this order, because a runner counts again before its work ends.
+    if (!awaited.empty() || has_runners()) {
       ++drain;
       continue;
     }

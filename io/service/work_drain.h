@@ -2,15 +2,20 @@
 #define IO_SERVICE_WORK_DRAIN_H_
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <thread>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+#include "absl/synchronization/mutex.h"
 #include "io/service/grant.h"
 #include "io/service/grant_table.h"
 
 namespace cachalot {
+
+class WorkScope;
 
 // Delays the end of a member or client until the work that the library has
 // started under its locks has returned (tools/docs/contract.md, rule 1.3).
@@ -24,14 +29,22 @@ class WorkDrain {
   // The calling thread is about to work under `grant`. False: the end has
   // begun, so it must not.
   bool BeginWork(Grant& grant);
+  // `thread` is where the scope began. A fiber may end it in another.
+  void AddScope(std::thread::id thread, WorkScope* scope);
+  void RemoveScope(std::thread::id thread, const WorkScope* scope);
+  // The outermost scope of the calling thread that `matches`, or null.
+  WorkScope* FindScope(absl::FunctionRef<bool(const WorkScope&)> matches);
+  // A call of RunCron() counts while it is outside its job's function.
+  void CountRunner(int change);
+  bool has_runners() const { return runners_ > 0; }
   // No more work begins. Returns whether any has ever begun.
   bool Close();
   bool is_closed() const { return is_closed_; }
 
   // --- The driver's thread --------------------------------------------------
 
-  // Closes, and keeps `next` until the locks of all work have ended. The work
-  // of `caller` does not count, because that thread is waiting for `next`.
+  // Closes, and keeps `next` until no runner and no lock of work is left. The
+  // work of `caller` does not count, because that thread is waiting for `next`.
   // Returns the locks whose work must be told to stop.
   std::vector<std::shared_ptr<Grant>> Begin(const GrantTable& grants,
                                             std::thread::id caller, Next next);
@@ -46,11 +59,15 @@ class WorkDrain {
  private:
   struct Drain {
     std::vector<std::shared_ptr<Grant>> awaited;
+    std::thread::id caller;
     Next next;
   };
 
   std::atomic<bool> has_work_{false};
   std::atomic<bool> is_closed_{false};
+  std::atomic<int> runners_{0};
+  absl::Mutex mutex_;
+  std::multimap<std::thread::id, WorkScope*> scopes_ ABSL_GUARDED_BY(mutex_);
   std::vector<Drain> drains_;
 };
 

@@ -3,6 +3,7 @@ load("//tools/build:room_tests.bzl", "room_tests")
 room_tests(
     name = "tests",
     deps = [
+        "//engine/jobs",
         "//engine/types",
         "//io/api",
         "//io/local",

@@ -11,6 +11,7 @@
 
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
+#include "engine/jobs/job_status.h"
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/recipes/cron.h"
@@ -140,6 +141,58 @@ TEST_P(EndingTest, AScheduledRunKeepsItsLock) {
   ASSERT_TRUE(runs.WaitForNotificationWithTimeout(LongWait()));
   EXPECT_TRUE(process->Shutdown().ok());
   EXPECT_FALSE(runner.get().ok());
+}
+
+TEST_P(EndingTest, WorkKeepsALockThatItHasConverted) {
+  const Owned process = StartProcess();
+  absl::Notification works;
+  auto worker = std::async(std::launch::async, [&] {
+    return process->RunUnderLock("key", {}, [&](HeldLock& lock) {
+      EXPECT_TRUE(process->Convert(lock, LongTtl(), {}).ok());
+      works.Notify();
+      AwaitStop(lock.stop_token());
+      return StaysHeld("key", kBriefly);
+    });
+  });
+  ASSERT_TRUE(works.WaitForNotificationWithTimeout(LongWait()));
+  EXPECT_TRUE(process->Shutdown().ok());
+  EXPECT_TRUE(worker.get().value());
+}
+
+TEST_P(EndingTest, TheLastRunKeepsItsResult) {
+  const Owned process = StartProcess();
+  const auto job = [&](const CronRun&) {
+    EXPECT_TRUE(process->Close().ok());
+    return absl::InternalError("");
+  };
+  EXPECT_TRUE(absl::IsFailedPrecondition(RunCronJob(
+      *process, "job", CronSchedule::Parse("@every 100ms").value(), job)));
+  const JobStatus status =
+      JobStatus::Parse(ann_->Get("cron/job#status").value().value);
+  ASSERT_NE(status.last(), nullptr);
+  EXPECT_EQ(status.last()->exit_code, 1);
+}
+
+TEST_P(EndingTest, AnIdleRunnerLeavesItsTicksToOthersWhileWorkEnds) {
+  Owned process = StartProcess();
+  auto runner = std::async(std::launch::async, [own = process.get()] {
+    return RunCron(*own, "job", CronSchedule::Parse("@yearly").value(),
+                   [](absl::Time, const HeldLock&) {});
+  });
+  ASSERT_TRUE(Eventually([&] {
+    return !ann_->Get("cron/job#status").value_or(LockState()).value.empty();
+  }));
+  absl::Notification works;
+  auto worker = std::async(std::launch::async, [&, own = process.get()] {
+    return own->RunUnderLock("key", {}, [&] {
+      works.Notify();
+      return StaysHeld("cron/job", LongWait());
+    });
+  });
+  ASSERT_TRUE(works.WaitForNotificationWithTimeout(LongWait()));
+  process.reset();
+  EXPECT_FALSE(worker.get().value());
+  EXPECT_TRUE(absl::IsFailedPrecondition(runner.get()));
 }
 
 TEST_P(EndingTest, CloseWaitsForAHandleAndShutdownDoesNot) {

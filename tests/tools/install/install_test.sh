@@ -118,7 +118,7 @@ exports_nothing_but_the_api() {
 # Whatever the archive defines for the public classes, the shared library has.
 exports_the_whole_api() {
   local names='(Async|Embedded)?Coordinator|HeldLock|Grant|Election|WorkQueue|CronSchedule'
-  names+='|RunCron|FenceGuard|Address|LibraryVersion|operator<<'
+  names+='|RunCron|WorkScope|FenceGuard|Address|LibraryVersion|operator<<'
   local missing
   missing="$(comm -23 \
     <(nm -C "${prefix}/lib/libcachalot.a" 2> /dev/null | sed -n 's/.* T //p' |

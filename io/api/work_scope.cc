@@ -1,0 +1,100 @@
+#include "io/api/work_scope.h"
+
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "io/api/coordinator.h"
+#include "io/os/fork_guard.h"
+#include "io/service/lock_service.h"
+
+namespace cachalot {
+namespace {
+
+absl::Status MemberIsEnding() {
+  return absl::FailedPreconditionError(
+      "this member has left, or is leaving: create a new one");
+}
+
+}  // namespace
+
+WorkScope::WorkScope(std::shared_ptr<LockService> service)
+    : service_(std::move(service)) {
+  service_->work().AddScope(thread_, this);
+}
+
+WorkScope::WorkScope(const HeldLock& lock) : WorkScope(lock.service_) {
+  lock_ = &lock;
+  if (!Begin(lock)) status_ = MemberIsEnding();
+}
+
+WorkScope::~WorkScope() {
+  if (service_->is_forked()) {
+    KeepForever(std::move(service_));
+    KeepForever(std::move(grant_));
+    return;
+  }
+  service_->work().RemoveScope(thread_, this);
+  if (grant_ != nullptr) grant_->EndWork();
+  // Each turn advances the drain.
+  if (service_->work().is_closed()) static_cast<void>(service_->Post([] {}));
+  for (const auto& end : ends_) end.wait();
+}
+
+bool WorkScope::Begin(const HeldLock& lock) {
+  grant_ = lock.grant_;
+  // A member that leaves after a revocation waits for the validity, too.
+  grant_->NoteRead();
+  return service_->work().BeginWork(*grant_);
+}
+
+WorkScope* WorkScope::Outermost(LockService& service) {
+  if (service.is_forked()) return nullptr;
+  return service.work().FindScope([](const WorkScope&) { return true; });
+}
+
+void WorkScope::Defer(std::shared_future<absl::Status> end) {
+  ends_.push_back(std::move(end));
+}
+
+void WorkScope::NoteAssignment(const HeldLock& handle, const HeldLock& lock) {
+  if (lock.grant_ == nullptr || lock.service_->is_forked()) return;
+  WorkScope* const scope = lock.service_->work().FindScope(
+      [&](const WorkScope& each) { return each.lock_ == &handle; });
+  if (scope == nullptr) return;
+  const std::shared_ptr<Grant> former = scope->grant_;
+  if (!scope->Begin(lock)) {
+    // The drain has begun, and may have told only the former lock.
+    static_cast<void>(lock.stop_token());
+    lock.grant_->Trip();
+  }
+  if (!former->IsSameLock(*lock.grant_)) former->EndWork();
+}
+
+RunnerScope::RunnerScope(const Coordinator& coordinator)
+    : scope_(coordinator.service()) {
+  scope_.service_->gate().CountCaller(1);
+  scope_.service_->work().CountRunner(1);
+}
+
+RunnerScope::~RunnerScope() {
+  if (scope_.service_->is_forked()) return;
+  scope_.service_->work().CountRunner(-1);
+  scope_.service_->gate().CountCaller(-1);
+}
+
+absl::Status RunnerScope::status() const {
+  return scope_.service_->work().is_closed() ? MemberIsEnding()
+                                             : absl::OkStatus();
+}
+
+bool RunnerScope::Run(const HeldLock& lock, absl::FunctionRef<void()> job) {
+  const WorkScope work(lock);
+  if (!work.status().ok()) return false;
+  WorkDrain& drain = scope_.service_->work();
+  drain.CountRunner(-1);
+  const absl::Cleanup resume = [&drain] { drain.CountRunner(1); };
+  job();
+  return true;
+}
+
+}  // namespace cachalot
