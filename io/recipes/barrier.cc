@@ -26,7 +26,11 @@ absl::Status Barrier::Wait(TimeSpan wait, std::stop_token stop) const {
     if (!gate.ok()) return gate.status();
     return gate->value.empty();
   };
-  return WatchUntil(*coordinator_, key_, {.wait = wait, .stop = stop}, is_open);
+  const auto opens = [](const LockEvent& event) {
+    return event.kind == LockEvent::Kind::kValueSet && event.text.empty();
+  };
+  return WatchUntil(*coordinator_, key_, {.wait = wait, .stop = stop}, is_open,
+                    opens);
 }
 
 DoubleBarrier::DoubleBarrier(Coordinator* coordinator, absl::string_view name,

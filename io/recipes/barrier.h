@@ -26,7 +26,7 @@ class Barrier {
   // Errors: those of Coordinator::Lock() and HeldLock::SetValue().
   absl::Status Close() { return Set("closed"); }
   absl::Status Open() { return Set(""); }
-  // Waits until it finds the gate open.
+  // Waits until the gate is open, even for a moment.
   // Errors: DeadlineExceeded, Cancelled, InvalidArgument, ResourceExhausted,
   // FailedPrecondition.
   absl::Status Wait(TimeSpan wait = absl::InfiniteDuration(),

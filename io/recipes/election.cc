@@ -17,6 +17,25 @@ constexpr size_t kNameBytesMax = 1000;
 
 }  // namespace
 
+// The stop token of one leadership. That of its lock trips for good, although
+// the lock may recover from a suspicion.
+class Election::Term {
+ public:
+  std::stop_source source() {
+    const absl::MutexLock lock(&mutex_);
+    return source_;
+  }
+  // A change of `held` that this misses finds the new source.
+  void Resume(const HeldLock& held) {
+    const absl::MutexLock lock(&mutex_);
+    if (source_.stop_requested() && held.state() == Belief::kHeld) source_ = {};
+  }
+
+ private:
+  absl::Mutex mutex_;
+  std::stop_source source_ ABSL_GUARDED_BY(mutex_);
+};
+
 Leadership Leadership::Of(const LockState& lock) {
   if (lock.holders.empty()) return {};
   const LockInfo& leader = lock.holders.front();
@@ -51,7 +70,6 @@ absl::Status Election::CheckName() const {
 absl::Status Election::Campaign(TimeSpan wait, std::stop_token stop) {
   const absl::Status named = CheckName();
   if (!named.ok()) return named;
-  std::shared_ptr<HeldLock> lost;
   {
     const absl::MutexLock lock(&mutex_);
     if (is_campaigning_) {
@@ -59,12 +77,12 @@ absl::Status Election::Campaign(TimeSpan wait, std::stop_token stop) {
           "this candidate is already campaigning in another thread");
     }
     if (lock_ != nullptr && lock_->state() != Belief::kLost) {
+      term_->Resume(*lock_);
       return absl::OkStatus();
     }
     is_campaigning_ = true;
-    lost.swap(lock_);
   }
-  lost.reset();
+  TakeLock();
 
   LockOptions options;
   options.wait = wait;
@@ -72,21 +90,20 @@ absl::Status Election::Campaign(TimeSpan wait, std::stop_token stop) {
   options.owner =
       options_.label.empty() ? coordinator_->name() : options_.label;
   options.renew = true;
-  if (options_.on_lost != nullptr) {
-    options.on_change = [on_lost = options_.on_lost](const LockChange& change) {
-      if (change.belief == Belief::kLost) on_lost(change.reason);
-    };
-  }
+  const auto term = std::make_shared<Term>();
+  options.on_change = [term,
+                       on_lost = options_.on_lost](const LockChange& change) {
+    if (change.belief != Belief::kHeld) term->source().request_stop();
+    if (change.belief == Belief::kLost && on_lost != nullptr)
+      on_lost(change.reason);
+  };
   absl::StatusOr<HeldLock> won =
       coordinator_->Lock(key_, options_.ttl, std::move(options));
-  // Not under the mutex: it may trip at once, and call what wants the mutex.
-  const std::stop_token while_leading =
-      won.ok() ? won->stop_token() : std::stop_token();
   const absl::MutexLock lock(&mutex_);
   is_campaigning_ = false;
   if (!won.ok()) return won.status();
   lock_ = std::make_shared<HeldLock>(*std::move(won));
-  while_leading_ = while_leading;
+  term_ = term;
   return absl::OkStatus();
 }
 
@@ -122,7 +139,7 @@ std::stop_token Election::stop_token() const {
   {
     const absl::MutexLock lock(&mutex_);
     const bool leads = lock_ != nullptr && lock_->state() != Belief::kLost;
-    if (leads) return while_leading_;
+    if (leads) return term_->source().get_token();
   }
   std::stop_source none;
   none.request_stop();
@@ -154,8 +171,15 @@ absl::Status Election::Observe(absl::FunctionRef<void(const Leadership&)> tell,
 }
 
 std::shared_ptr<HeldLock> Election::TakeLock() {
-  const absl::MutexLock lock(&mutex_);
-  return std::exchange(lock_, nullptr);
+  absl::ReleasableMutexLock lock(&mutex_);
+  std::shared_ptr<HeldLock> held = std::exchange(lock_, nullptr);
+  const std::shared_ptr<Term> term = std::exchange(term_, nullptr);
+  lock.Release();
+  // The lock is lost at once in a child of fork(), where the term's mutex may
+  // be held for ever.
+  if (held != nullptr && held->loss_reason() != LossReason::kClosed)
+    term->source().request_stop();
+  return held;
 }
 
 }  // namespace cachalot

@@ -69,7 +69,8 @@ class Election {
   Election& operator=(const Election&) = delete;
 
   // Waits until this candidate leads, in the order of arrival; at once if it
-  // does. `stop` ends the wait.
+  // does, and then a leader that is no longer suspect has a new stop_token().
+  // `stop` ends the wait.
   // Errors: DeadlineExceeded, Cancelled, InvalidArgument (the name, the label),
   // FailedPrecondition (it campaigns in another thread), and those of
   // Coordinator::Lock().
@@ -104,6 +105,8 @@ class Election {
                        std::stop_token stop) const;
 
  private:
+  class Term;
+
   // Errors: InvalidArgument.
   absl::Status CheckName() const;
   // Takes the lock out of this object: it must not be given up under `mutex_`,
@@ -117,7 +120,7 @@ class Election {
   mutable absl::Mutex mutex_;
   bool is_campaigning_ ABSL_GUARDED_BY(mutex_) = false;
   std::shared_ptr<HeldLock> lock_ ABSL_GUARDED_BY(mutex_);
-  std::stop_token while_leading_ ABSL_GUARDED_BY(mutex_);  // of `lock_`
+  std::shared_ptr<Term> term_ ABSL_GUARDED_BY(mutex_);  // of `lock_`
 };
 
 }  // namespace cachalot

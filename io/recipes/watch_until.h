@@ -13,12 +13,14 @@ namespace cachalot {
 // Calls `is_done` now, and again after events of what is watched, until it says
 // true. Goes on through times without a leader; then `watch.wait` may be
 // exceeded by LeaseOptions::request_timeout. `watch.from` is not read.
+// An event that `is_awaited` ends the wait, too.
 //
 // Errors: DeadlineExceeded, and those of `is_done` and Coordinator::Watch()
 // except Unavailable.
 absl::Status WatchUntil(Coordinator& coordinator, absl::string_view key,
                         WatchOptions watch,
-                        absl::FunctionRef<absl::StatusOr<bool>()> is_done);
+                        absl::FunctionRef<absl::StatusOr<bool>()> is_done,
+                        bool (*is_awaited)(const LockEvent&) = nullptr);
 
 }  // namespace cachalot
 

@@ -177,6 +177,46 @@ TEST_F(RecipesTest, ABarrierStaysClosedForWhoReachesNobody) {
   EXPECT_TRUE(waits.get().ok());
 }
 
+TEST_F(RecipesTest, AWaiterPassesABarrierThatWasOpenOnlyWhileItWasCutOff) {
+  AwaitVoters();
+  Barrier gate(ann_.get(), "b");
+  ASSERT_TRUE(gate.Close().ok());
+  auto waits =
+      std::async([&] { return Barrier(eve_.get(), "b").Wait(LongWait()); });
+  // An opening counts only once the waiter has begun to watch.
+  ASSERT_TRUE(Eventually([&] {
+    if (waits.wait_for(std::chrono::milliseconds(100)) ==
+        std::future_status::ready)
+      return true;
+    const Silenced silenced(*eve_);
+    EXPECT_TRUE(gate.Open().ok());
+    EXPECT_TRUE(gate.Close().ok());
+    return false;
+  }));
+  EXPECT_TRUE(waits.get().ok());
+}
+
+TEST_F(RecipesTest, ALeaderThatWasSuspectCampaignsForANewStopToken) {
+  CoordinatorOptions options = Member({ann_->address().ToString()});
+  options.vote = VotePolicy::kNever;
+  const auto member = Start("joe", std::move(options));
+  Election joe(member.get(), "e", {.ttl = absl::Seconds(6)});
+  ASSERT_TRUE(joe.Campaign().ok());
+  const std::stop_token first = joe.stop_token();
+  {
+    const Silenced one(*ann_);
+    const Silenced two(*bob_);
+    const Silenced three(*eve_);
+    ASSERT_TRUE(Eventually([&] { return first.stop_requested(); }));
+  }
+  ASSERT_TRUE(Eventually([&] {
+    return joe.Campaign(LongWait()).ok() && !joe.stop_token().stop_requested();
+  }));
+  const std::stop_token second = joe.stop_token();
+  EXPECT_TRUE(joe.Resign().ok());
+  EXPECT_TRUE(second.stop_requested());
+}
+
 TEST_F(RecipesTest, PartiesBeginTogetherAndDoNotWaitForOneThatIsCutOff) {
   DoubleBarrier ann(ann_.get(), "round", "ann", 3);
   DoubleBarrier bob(bob_.get(), "round", "bob", 3);
