@@ -54,7 +54,7 @@ void TraceUnstarted(const JobTenure::Context& context, absl::Time tick,
 }  // namespace
 
 JobTenure::JobTenure(const Context& context, const std::string& host,
-                     const Answer& grant)
+                     const Answer& grant, absl::Time loaded_at)
     : key_(kCronPrefix + context.job.name),
       lease_(context.now, key_, grant),
       plan_(context.job.schedule, context.job.policy.missed,
@@ -64,7 +64,8 @@ JobTenure::JobTenure(const Context& context, const std::string& host,
       began_(context.now.fast),
       claim_late_at_(began_ - kLateMemory),
       has_changed_schedule_(plan_.is_of_other_schedule()) {
-  if (has_changed_schedule_) plan_.NoteChange(context.now.wall);
+  if (has_changed_schedule_)
+    plan_.NoteChange(plan_.DateChange(loaded_at, context.now.wall));
   Describe(context);
 }
 
@@ -74,6 +75,9 @@ void JobTenure::Reconfigure(const Context& context) {
   plan_.Reconfigure(job.schedule, job.policy.missed, context.now.wall);
   status_.DescribeCommand(job.command);
   if (state_ == State::kConfirming) Enter(State::kIdle);
+  // The leftovers that a stop waits for may never end.
+  if (state_ == State::kEnding && ending_.is_stop && is_lock_in_use_)
+    Enter(State::kIdle);
 }
 
 void JobTenure::Enter(State state, FastInstant due) {
@@ -135,7 +139,7 @@ bool JobTenure::Step(const Context& context) {
   // A tick that is being recorded would be lost, so it counts as running.
   if (stop_by_.has_value() &&
       (state_ < State::kRecording || CutOffAt() <= now)) {
-    End(context, {});
+    End(context, {.is_stop = true});
     return true;
   }
   if (stuck_at_ <= now) {

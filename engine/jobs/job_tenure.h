@@ -31,10 +31,12 @@ class JobTenure {
     std::string successor;  // ReleaseRequest::heir
     absl::Duration pause;   // before the runner asks for the lock again
     std::string warning;    // that the next tenure may repeat
+    bool is_stop = false;   // which a reload takes back
   };
 
+  // `loaded_at`: since when this process has had the job's schedule.
   JobTenure(const Context& context, const std::string& host,
-            const Answer& grant);
+            const Answer& grant, absl::Time loaded_at);
 
   // Each of these is followed by Advance().
   void Reconfigure(const Context& context);

@@ -44,6 +44,8 @@ std::string ScheduledJob::key() const { return kCronPrefix + options_.name; }
 void ScheduledJob::Reconfigure(const JobTime& now, JobOptions options,
                                JobPort& port) {
   const std::string owner = options_.policy.owner;
+  if (options.schedule.Fingerprint() != options_.schedule.Fingerprint())
+    loaded_at_ = now.wall;
   options_ = std::move(options);
   ApplyDefaults();
   stop_by_.reset();
@@ -92,7 +94,8 @@ void ScheduledJob::OnAcquired(const JobTime& now, const Answer& answer,
                               JobPort& port) {
   if (answer.outcome == Outcome::kOk) {
     state_ = State::kRunner;
-    tenure_.emplace(JobTenure::Context{now, options_, port}, host_, answer);
+    tenure_.emplace(JobTenure::Context{now, options_, port}, host_, answer,
+                    loaded_at_.value_or(now.wall));
     return;
   }
   state_ = State::kPaused;
@@ -168,6 +171,7 @@ void ScheduledJob::CheckClock(const JobTime& now, JobPort& port) {
 }
 
 void ScheduledJob::Advance(const JobTime& now, JobPort& port) {
+  if (!loaded_at_.has_value()) loaded_at_ = now.wall;
   CheckClock(now, port);
   const JobPolicy& policy = options_.policy;
   if (tenure_.has_value()) {

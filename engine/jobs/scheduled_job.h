@@ -60,6 +60,7 @@ class ScheduledJob {
 
   JobOptions options_;
   std::string host_;
+  std::optional<absl::Time> loaded_at_;  // of the schedule
   std::optional<FastInstant> stop_by_;
   State state_ = State::kPaused;
   FastInstant due_;

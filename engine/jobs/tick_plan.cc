@@ -72,6 +72,12 @@ void TickPlan::Reconfigure(CronSchedule schedule, MissedTicks missed,
   MoveTo(last_);
 }
 
+absl::Time TickPlan::DateChange(absl::Time loaded_at, absl::Time now) const {
+  if (loaded_at <= last_) return now;
+  const absl::Time first = schedule_.After(loaded_at);
+  return first > now ? now : std::max(loaded_at, first - absl::Milliseconds(1));
+}
+
 void TickPlan::NoteChange(absl::Time now) {
   eras_.push_back({std::nullopt, now});
   MoveTo(last_);

@@ -26,6 +26,9 @@ class TickPlan {
   // Of the ticks before a change of the schedule, only those count that both
   // schedules have (README.md, J8).
   void Reconfigure(CronSchedule schedule, MissedTicks missed, absl::Time now);
+  // When a process that has had this schedule since `loaded_at` takes the
+  // record's schedule to have ended (README.md, J8).
+  absl::Time DateChange(absl::Time loaded_at, absl::Time now) const;
   // The record is of a schedule that has applied until `now`. No tick is known
   // to be shared until Identify().
   void NoteChange(absl::Time now);

@@ -29,7 +29,7 @@ class JobTenureTest : public JobPortTest {
     now_ = Clocks(second);
     port_ = {};
     tenure_ = std::make_unique<JobTenure>(context(), "host",
-                                          Granted(kToken, record_));
+                                          Granted(kToken, record_), now_.wall);
     Settle();
   }
   // Answers requests, as far as the three switches allow.

@@ -531,6 +531,41 @@ TEST_F(SchedulerTest, OnlySharedTicksFromBeforeAnEditAreMadeUpFor) {
               Are("140/1 x1 changed", "80/1 x2 changed", "20/1 x2 changed"));
 }
 
+TEST_F(SchedulerTest, AStandbyRunsTheFirstTickAfterItsReload) {
+  exit_code.reset();
+  Host& first = Add();
+  Host& second = Add();
+  RunUntil(70);
+  second.scheduler.Configure(TimeAt(second), {Job({}, "@every 100s")});
+  first.scheduler.Stop(TimeAt(first), absl::InfiniteDuration());
+  RunUntil(110);
+  EndRun(runs.back(), 0);
+  RunUntil(119);
+  EXPECT_THAT(Attempts(), Are("60/1 host1", "100/1 host2"));
+}
+
+TEST_F(SchedulerTest, AStandbyWithAStaleScheduleMakesUpForNothing) {
+  Host& first = Add();
+  RunUntil(2);
+  Add({}, "@every 100s");
+  RunUntil(110);
+  Stop(first);
+  RunUntil(119);
+  EXPECT_THAT(Attempts(), Are("60/1 host1"));
+}
+
+TEST_F(SchedulerTest, AJobThatIsPutBackRunsBesideItsLeftovers) {
+  exit_code.reset();
+  Host& host = Add();
+  RunUntil(60);
+  EndRun(runs.back(), 0, /*leaves_processes=*/true);
+  host.scheduler.Configure(TimeAt(host), {});
+  RunUntil(70);
+  host.scheduler.Configure(TimeAt(host), {Job({})});
+  RunUntil(120);
+  EXPECT_THAT(Ticks(), Are(60, 120));
+}
+
 TEST_F(SchedulerTest, AnEditOfTheZoneKeepsASharedTick) {
   Stop(AddHost(
       {{"job",
