@@ -268,6 +268,11 @@ class CrontabTest(CronTest):
         self.addCleanup(crontab.stdout.close)
         self.await_message("discarding the output")
 
+    def test_a_check_warns_of_the_runners_missing_home(self):
+        job, home = "# cachalot: a\n@daily true\n", f"{self.file}.missing"
+        self.assertIn("HOME", self.check(job, "--check", HOME=home).stderr)
+        self.assertEqual(self.check("HOME=/\n" + job, "--check", HOME=home).stderr, "")
+
     def test_a_migration_keeps_the_hours_and_a_check_shows_the_command(self):
         moved = self.check("30 2 * * * date +\\%F", "--add-names", TZ="Asia/Tokyo").stdout
         self.assertRegex(self.check(moved, "--check").stdout, r"02:30:00 JST\n\n.*: date \+%F\n")

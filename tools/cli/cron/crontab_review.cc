@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <string>
 #include <system_error>
@@ -83,7 +84,7 @@ class CrontabReview {
       line_ = job.line;
       CheckSchedule(job);
       CheckZone(job);
-      if (format_ != CrontabFormat::kUnstated) CheckUser(job);
+      CheckUser(job);
       CheckProgram(job);
       CheckSyntax(job);
     }
@@ -174,6 +175,14 @@ class CrontabReview {
   }
 
   void CheckUser(const Crontab::Job& job) {
+    const char* const inherited = std::getenv("HOME");
+    if (format_ == CrontabFormat::kUnstated && inherited != nullptr) {
+      if (job.variables.Find("HOME").line == 0 && !IsFolder(inherited))
+        Warn(
+            "the runner's HOME is no directory, so the job fails here; create "
+            "it, or set HOME above the job");
+      return;
+    }
     const absl::StatusOr<Account> user = Account::Find(job.user);
     if (!user.ok()) {
       if (!job.user.empty())
