@@ -236,7 +236,19 @@ test("a loss after close refuses writes, and is the reason that is reported", as
   }), (error) => error.reason === "for the test" && !error.cause);
 });
 
-test("disposal reports a loss, whoever has read the signal's reason", async () => {
+test("disposal does not repeat a reason that the program has read", async () => {
+  const cluster = new Cluster();
+  const [early, told] = await Promise.all([cluster.acquire("a"), cluster.acquire("b")]);
+  for (const { key, signal } of [early, told]) {
+    assert.equal(signal.reason, undefined);
+    cluster.lose(key);
+  }
+  assert.ok(told.signal.reason instanceof LockLostError);
+  await told[Symbol.asyncDispose]();
+  await assert.rejects(early[Symbol.asyncDispose](), LockLostError);
+});
+
+test("disposal reports a loss whose reason only a listener has read", async () => {
   const cluster = new Cluster();
   const lock = await cluster.acquire("key");
   const { signal } = lock;

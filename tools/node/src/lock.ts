@@ -35,7 +35,7 @@ export interface Lock {
 export interface LockHandle extends Lock {
   /** Rejects with a LockLostError if the holder had to stop. Later calls do nothing. */
   release(): Promise<void>;
-  /** Like `release`, but does not repeat an error that `signal.throwIfAborted()` has thrown. */
+  /** Like `release`, but does not repeat a reason taken from `signal` outside its listeners. */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
@@ -86,7 +86,7 @@ export class Hold {
     if (this.loss()) await end(false);
     return Object.assign(this.lock(), {
       release: () => end(false),
-      [Symbol.asyncDispose]: () => end(this.live?.hasThrown ?? false),
+      [Symbol.asyncDispose]: () => end(this.live?.isReasonRead ?? false),
     });
   }
 

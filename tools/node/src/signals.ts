@@ -20,18 +20,23 @@ export function onAbort(signal: AbortSignal, subscriber: () => void): () => void
 
 /** A signal that asks `reasonNow` whenever it is read, so that it is right after a pause. */
 export class LiveSignal {
-  /** `throwIfAborted` has thrown the reason. */
-  hasThrown = false;
+  /** The program has taken the reason, from `reason` or `throwIfAborted`. */
+  isReasonRead = false;
   readonly signal: AbortSignal;
   private readonly controller = new AbortController();
   private reason?: Error;
+  private isDispatching = false;
 
   constructor(private readonly reasonNow: () => Error | undefined) {
-    const throwIfAborted = (): void => {
+    const read = (): Error | undefined => {
       const reason = this.update();
-      if (!reason) return;
-      this.hasThrown = true;
-      throw reason;
+      // The listener of `fetch` reads the reason even after its response, and tells nobody.
+      if (reason && !this.isDispatching) this.isReasonRead = true;
+      return reason;
+    };
+    const throwIfAborted = (): void => {
+      const reason = read();
+      if (reason) throw reason;
     };
     const { signal } = this.controller;
     // The runtime's own state, because Deno's `abort` does nothing if this is true already.
@@ -41,13 +46,17 @@ export class LiveSignal {
     };
     this.signal = Object.defineProperties(signal, {
       aborted: { get: isAborted, configurable: true },
-      reason: { get: () => this.update(), configurable: true },
+      reason: { get: read, configurable: true },
       throwIfAborted: { value: throwIfAborted, configurable: true, writable: true },
     });
   }
 
   update(): Error | undefined {
-    if (!this.reason && (this.reason = this.reasonNow())) this.controller.abort(this.reason);
+    if (!this.reason && (this.reason = this.reasonNow())) {
+      this.isDispatching = true;
+      this.controller.abort(this.reason);
+      this.isDispatching = false;
+    }
     return this.reason;
   }
 }
