@@ -710,6 +710,26 @@ class Processes(ClientTest):
         )
         self.assertEqual(self.last_event(), "released")
 
+    def test_the_locks_of_a_worker_process_last_until_its_threads_end(self):
+        self.run_program(
+            """
+            import concurrent.futures, multiprocessing, threading
+            def outlast():
+                threading.main_thread().join()
+                print(held.remaining > 0, cluster.verify(key, held.token))
+            def work():
+                global held, idle_pool
+                idle_pool = concurrent.futures.ThreadPoolExecutor()
+                held = idle_pool.submit(cluster.lock, key, 3600).result()
+                threading.Thread(target=outlast).start()
+            worker = multiprocessing.get_context("fork").Process(target=work)
+            worker.start()
+            worker.join()
+            """,
+            "True None\n",
+        )
+        self.assertEqual(self.last_event(), "released")
+
     def test_the_lock_of_a_daemon_thread_ends_only_with_the_process(self):
         self.run_program(
             """

@@ -158,7 +158,25 @@ class _Process:
         multiprocessing = sys.modules.get("multiprocessing")
         if is_first and multiprocessing and multiprocessing.parent_process() is not None:
             # Such a process ends by os._exit(), without the handlers of atexit.
-            sys.modules["multiprocessing.util"].Finalize(None, self.end, exitpriority=-1000)
+            finalize = sys.modules["multiprocessing.util"].Finalize
+            finalize(None, self._end_after_threads, exitpriority=-1000)
+
+    def _end_after_threads(self) -> None:
+        """Before Python 3.13, multiprocessing runs its finalizers and only then joins threads."""
+        caller = threading.current_thread()
+        if all(each.daemon or each is caller for each in threading.enumerate()):
+            return self.end()
+        # Joining them here would hang on the idle workers of a pool, which _shutdown() dismisses.
+        # Calling that here would hold back the traceback of a target that has failed.
+        join_threads = getattr(threading, "_shutdown")
+
+        def join_and_end() -> None:
+            try:
+                join_threads()
+            finally:
+                self.end()
+
+        setattr(threading, "_shutdown", join_and_end)
 
     def end(self) -> None:
         _watch.end_interrupts()
