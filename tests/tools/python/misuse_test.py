@@ -59,6 +59,18 @@ class Blocks(unittest.TestCase):
         with self.assertRaises((TypeError, AttributeError)), self.cluster.lock_async("k"):
             self.fail("the block has run")
 
+    def test_a_decorator_locks_the_keys_of_an_iterator_in_every_call(self):
+        @self.cluster.locked("k", also=(key for key in "ab"))
+        def count_holders():
+            return [len(self.cluster.get(key).holders) for key in "ab"]
+
+        self.assertEqual([count_holders(), count_holders()], [[1, 1], [1, 1]])
+
+    def test_a_decorator_passes_the_held_locks_of_an_iterator_in_every_call(self):
+        with self.cluster.lock("k") as held:
+            reenter = self.cluster.locked("k", wait=0, holding=iter([held]))(lambda: True)
+            self.assertTrue(reenter() and reenter())
+
     def test_a_decorated_function_runs_under_its_lock(self):
         @self.cluster.locked(lambda account: f"account/{account}", wait=0)
         def pay(account):

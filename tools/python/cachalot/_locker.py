@@ -171,6 +171,10 @@ def _check(function: object, result: Any) -> Any:
 
 class Decorator:
     def __init__(self, locker: Locker, key: Key, ttl: Duration, options: dict[str, Any]) -> None:
+        # Every call reads the options again, but an iterator yields its items only once.
+        for name in ("also", "holding"):
+            if isinstance(options.get(name), collections.abc.Iterator):
+                options[name] = list(options[name])
         # Mistakes show when the function is defined.
         Request("key" if callable(key) else key, ttl, **options)
         self._locker, self._key, self._ttl, self._options = locker, key, ttl, options
