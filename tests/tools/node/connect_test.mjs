@@ -302,3 +302,22 @@ check("a watch past the client's share fails", (folder) => withAgent(folder, asy
   await assert.rejects(Promise.race([...watches, cancelled]), { code: "busy" })
     .finally(() => client.close());
 }));
+
+check("an observer outlasts an outage", (folder) => withAgent(folder, async ({ agent, socket }) => {
+  const [candidate, observer] = [30_000, 1500].map(
+    (timeoutMs) => connect({ agents: socket, timeoutMs, onOutage() {} }));
+  const leaders = observer.observe("vote");
+  await leaders.next();
+  await candidate.campaign("vote", {}, async ({ proclaim }) => {
+    await proclaim("first");
+    // This fetches two events, so the observer's next request reads the lock.
+    await leaders.next();
+    await proclaim("second");
+    agent.kill("SIGSTOP");
+    while (await observer.get("key").catch(() => false));
+    const next = leaders.next().then(({ value: leader }) => leader.value, (error) => error);
+    for (const key of "ab") await assert.rejects(observer.get(key), { code: "unavailable" });
+    agent.kill("SIGCONT");
+    assert.equal(await next, "second");
+  }).finally(() => Promise.all([candidate.close(), observer.close()]));
+}));

@@ -109,7 +109,8 @@ export class Client {
   /** Yields the current leader, and again when the leader or its value has changed. */
   observe(name: string, options: CallOptions = {}): AsyncGenerator<Leader | undefined, void> {
     const key = electionKey(name);
-    return leaders(this.watch(key, options), () => this.get(key, options));
+    return leaders(this.watch(key, options),
+      async () => (await snapshot(this.#session, key, options.signal, true)).state);
   }
 
   /** Cancels waits, tells holders to stop, and resolves when their locks have ended. */

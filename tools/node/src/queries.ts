@@ -60,9 +60,11 @@ interface EventPage {
 const holdersOf = ({ token, owner, holder, mode = "exclusive" }: Row): Holder[] =>
   token ? [serializable({ token: BigInt(token), owner, member: holder, mode })] : [];
 
-export async function snapshot(session: Session, key: string, signal?: AbortSignal) {
+export async function snapshot(
+  session: Session, key: string, signal?: AbortSignal, isEndless = false,
+) {
   const { locks, waiters, more, value = "", cursor } =
-    await session.read<LockPage>("lock", { key }, signal);
+    await session.read<LockPage>("lock", { key }, signal, isEndless);
   const state: LockState = {
     key, value, holders: locks.flatMap(holdersOf), waiters: locks[0]?.waiters ?? waiters.length,
     more,
@@ -70,13 +72,15 @@ export async function snapshot(session: Session, key: string, signal?: AbortSign
   return { state, cursor };
 }
 
-export async function list(session: Session, prefix: string, signal?: AbortSignal) {
+export async function list(
+  session: Session, prefix: string, signal?: AbortSignal, isEndless = false,
+) {
   const found: LockSummary[] = [];
   let last: Row | undefined;
   for (let more = true; more;) {
     const after = last?.key_base64 ? { after_base64: last.key_base64 } : { after: last?.key };
     const page = await session.read<{ locks: Row[]; more: boolean }>(
-      "locks", { prefix, ...after, after_token: last?.token }, signal);
+      "locks", { prefix, ...after, after_token: last?.token }, signal, isEndless);
     for (const row of page.locks) {
       if (row.key !== last?.key) found.push({ key: row.key, holders: [], waiters: row.waiters });
       found[found.length - 1].holders.push(...holdersOf(row));
@@ -90,8 +94,8 @@ export async function list(session: Session, prefix: string, signal?: AbortSigna
 export async function* watch(
   session: Session, key: string, signal?: AbortSignal,
 ): AsyncGenerator<LockEvent, void> {
-  for (;;) {
-    const start = await snapshot(session, key, signal);
+  for (let hasBegun = false; ; hasBegun = true) {
+    const start = await snapshot(session, key, signal, hasBegun);
     yield { kind: "snapshot", state: start.state };
     for await (const row of eventsAfter(session, { key }, start.cursor, signal)) {
       yield serializable(changeOf(row));
@@ -102,10 +106,10 @@ export async function* watch(
 export async function* watchPrefix(
   session: Session, prefix: string, signal?: AbortSignal,
 ): AsyncGenerator<PrefixEvent, void> {
-  for (;;) {
+  for (let hasBegun = false; ; hasBegun = true) {
     // A list has many pages, so the cursor comes first and no change falls between the two.
-    const { cursor } = await session.read<EventPage>("events", { prefix }, signal);
-    yield { kind: "snapshot", locks: await list(session, prefix, signal) };
+    const { cursor } = await session.read<EventPage>("events", { prefix }, signal, hasBegun);
+    yield { kind: "snapshot", locks: await list(session, prefix, signal, hasBegun) };
     for await (const row of eventsAfter(session, { prefix }, cursor, signal)) {
       yield serializable({ key: row.key, ...changeOf(row) });
     }

@@ -39,8 +39,9 @@ export class Session {
     return this.call((done) => this.core.adopt(former, claim, terms, done), signal);
   }
 
-  read<T>(route: string, body: Body, signal?: AbortSignal): Promise<T> {
-    return this.call((done) => this.core.read(route, body, done), signal);
+  /** An endless read has no timeout, so it outlasts any outage. */
+  read<T>(route: string, body: Body, signal?: AbortSignal, isEndless = false): Promise<T> {
+    return this.call((done) => this.core.read(route, body, done, isEndless), signal);
   }
 
   revoke(key: string, reason: string): Promise<unknown> {

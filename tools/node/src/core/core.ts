@@ -63,9 +63,10 @@ export class Core {
   }
 
   /** A read with `wait` is a long poll. */
-  read(route: string, body: Body, done: Done): GiveUp {
+  read(route: string, body: Body, done: Done, isEndless = false): GiveUp {
+    const timeoutMs = isEndless ? Infinity : this.timeoutMs;
     const call = body.wait ? poll(this.channel, route, body, done)
-      : this.begin({ route, effect: "none", body: () => body, done });
+      : this.begin({ route, effect: "none", body: () => body, done }, timeoutMs);
     return (report) => this.calls.finish(call, report);
   }
 
@@ -123,8 +124,8 @@ export class Core {
     return this.leases.has(lease) && !lease.isLost;
   }
 
-  private begin(request: Omit<Request, "lane" | "answerBy">): Call {
-    const answerBy = this.timers.now + this.timeoutMs;
+  private begin(request: Omit<Request, "lane" | "answerBy">, timeoutMs = this.timeoutMs): Call {
+    const answerBy = this.timers.now + timeoutMs;
     return this.calls.begin({ lane: "prompt", answerBy, ...request });
   }
 
