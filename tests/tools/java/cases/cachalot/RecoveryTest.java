@@ -11,6 +11,8 @@ import cachalot.CachalotException.Reason;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -86,6 +88,26 @@ final class RecoveryTest {
     assertTrue(lock.lost().get().getMessage().contains("the first failure"));
     assertThrows(LockLostException.class, lock::release);
     client.tryAcquire("again").orElseThrow().release();
+  }
+
+  @Test
+  void anObserverOutlastsAnOutageUnlessItIsInterrupted() throws Exception {
+    try (Client observer = agent.builder().timeout(Duration.ofMillis(500)).connect();
+        HeldLock leadership = client.election("e").campaign("me")) {
+      Callable<Long> observe =
+          () -> observer.election("e").awaitChange(Optional.empty()).orElseThrow().token();
+      agent.pause();
+      Task<Long> patient = Task.start(observe).parked();
+      try {
+        Task<Long> interrupted = Task.start(observe).parked();
+        assertThrows(CachalotException.class, () -> observer.get("k"));
+        interrupted.thread().interrupt();
+        interrupted.failure(InterruptedException.class);
+      } finally {
+        agent.signal("CONT");
+      }
+      assertEquals(leadership.token(), patient.result());
+    }
   }
 
   @Test

@@ -255,7 +255,10 @@ public final class Client implements AutoCloseable {
    *     closed
    */
   public LockState get(String key) {
-    Fields state = read(key, "lock", Fields.of("key", Arguments.key(key)));
+    return stateOf(key, read(key, "lock", Fields.of("key", Arguments.key(key))));
+  }
+
+  static LockState stateOf(String key, Fields state) {
     LockSummary summary = LockSummary.of(key, state.objects("locks"));
     int waiters = Math.max(summary.waiters(), state.objects("waiters").size());
     return new LockState(summary.holders(), waiters, state.text("value"));

@@ -1,6 +1,11 @@
 package cachalot;
 
+import cachalot.core.Reply;
+import cachalot.core.Time;
+import cachalot.io.Result;
+import cachalot.json.Fields;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** Elects one leader among candidates. The leader holds the key {@code election/NAME}. */
 public final class Election {
@@ -75,7 +80,10 @@ public final class Election {
    *     closed
    */
   public Optional<Leader> leader() {
-    LockState state = client.get(key);
+    return leaderOf(client.get(key));
+  }
+
+  private static Optional<Leader> leaderOf(LockState state) {
     return state.holders().stream().findFirst().map(holder -> {
       String prefix = holder.token() + " ";
       return new Leader(holder.token(), holder.owner(),
@@ -84,22 +92,36 @@ public final class Election {
   }
 
   /**
-   * Waits until the leader or its value differs from a result of {@link #leader}.
+   * Waits until the leader or its value differs from a result of {@link #leader}, through outages
+   * of any length.
    *
    * @param known the leader that the caller has last seen
    * @return the leader, or nothing if there is none
    * @throws InterruptedException if the thread is interrupted
-   * @throws CachalotException if the call is refused, no agent serves it in time, or the client is
-   *     closed
+   * @throws CachalotException if the call is refused, or the client is closed
    */
   public Optional<Leader> awaitChange(Optional<Leader> known) throws InterruptedException {
-    try (Watch watch = client.watch(key)) {
-      Optional<Leader> leader = leader();
-      while (leader.equals(known)) {
+    String cursor = readEndlessly("events").text("cursor");
+    try (Watch watch = new Watch(client, key, Fields.of("key", key), cursor)) {
+      while (true) {
+        Optional<Leader> leader = leaderOf(Client.stateOf(key, readEndlessly("lock")));
+        if (!leader.equals(known)) {
+          return leader;
+        }
         watch.next();
-        leader = leader();
       }
-      return leader;
+    }
+  }
+
+  private Fields readEndlessly(String route) throws InterruptedException {
+    AtomicReference<Runnable> giveUp = new AtomicReference<>(() -> {});
+    Result<Reply> result = client.loop.call(
+        (core, done) -> giveUp.set(core.readEndlessly(route, Fields.of("key", key), done)));
+    try {
+      return Client.check(key, result.await(Time.NEVER)).body();
+    } catch (InterruptedException e) {
+      client.loop.post(core -> giveUp.get().run());
+      throw e;
     }
   }
 }

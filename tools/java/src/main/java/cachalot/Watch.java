@@ -25,10 +25,14 @@ public final class Watch implements AutoCloseable {
   private volatile boolean isClosed;
 
   Watch(Client client, String subject, Fields query) {
+    this(client, subject, query, client.read(subject, "events", query).text("cursor"));
+  }
+
+  Watch(Client client, String subject, Fields query, String cursor) {
     this.client = client;
     this.subject = subject;
     this.query = query;
-    cursor = client.read(subject, "events", query).text("cursor");
+    this.cursor = cursor;
   }
 
   /**

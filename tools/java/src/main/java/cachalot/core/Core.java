@@ -98,6 +98,13 @@ public final class Core {
     start(new Read(this, Lane.OTHERS, route, query, done), now + timeout);
   }
 
+  /** Starts a read that outlasts outages. The result gives it up. */
+  public Runnable readEndlessly(String route, Fields query, Consumer<Reply> done) {
+    Call read = new Read(this, Lane.OTHERS, route, query, done);
+    start(read, Time.NEVER);
+    return () -> read.fail(Reply.refusal("cancelled", "the read was given up"));
+  }
+
   /** Starts a long poll for events that outlasts outages. The result gives it up. */
   public Runnable watch(Fields query, Consumer<Reply> done) {
     Call poll = new Poll(this, query.with("wait", "30s"), done);
