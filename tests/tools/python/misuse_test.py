@@ -55,6 +55,10 @@ class Blocks(unittest.TestCase):
         with self.assertRaisesRegex(cachalot.LockLost, "expired"), held:
             self.fail("the block has run")
 
+    def test_a_timeout_of_none_is_refused(self):
+        with self.assertRaisesRegex(TypeError, "timeout .* not None"):
+            cachalot.connect("/absent/agent.sock", timeout=None)
+
     def test_an_awaitable_needs_async_with(self):
         with self.assertRaises((TypeError, AttributeError)), self.cluster.lock_async("k"):
             self.fail("the block has run")

@@ -77,6 +77,8 @@ def connect(
     timeout: for how long a call tries the agents before it raises Unavailable. Waits for a lock
         and watches go on for longer, once an agent has been reached.
     """
+    if timeout is None:
+        raise TypeError("timeout is a number of seconds or a timedelta, not None")
     if agent is None and port is None:
         agent = os.environ.get("CACHALOT_AGENT") or None
         if agent_user is None:
