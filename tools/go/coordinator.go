@@ -137,6 +137,7 @@ func (c *Config) fillDefaults() {
 	if c.Timeout <= 0 {
 		c.Timeout = defaultTimeout
 	}
+	c.Timeout = holder.Min(c.Timeout, holder.Never/2) // 36 years, so that no deadline overflows
 	if c.Logf == nil {
 		c.Logf = log.Printf
 	}

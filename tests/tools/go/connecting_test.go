@@ -1,10 +1,12 @@
 package tests
 
 import (
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/cachalot"
 	"example.com/cachalot/internal/rundir"
@@ -97,6 +99,14 @@ func TestAFolderHasTheCertificateFiles(t *testing.T) {
 	must(t, client(cachalot.Config{KeyFile: c.file("client.key"), CRLFile: c.file("crl.pem")}).Connect())
 	must(t, os.Remove(copied.file("client.pem")))
 	expectRefusal(t, client(cachalot.Config{}), cachalot.ErrInvalid, copied.file("client.pem"))
+}
+
+func TestTheLongestTimeoutDoesNotOverflow(t *testing.T) {
+	t.Parallel()
+	client := coordinator(t, &cachalot.Config{Timeout: math.MaxInt64}, startCluster(t, 1).agents[0].socket)
+	_, err := client.Get(bounded(t), "key")
+	must(t, err)
+	must(t, acquire(t, client, "key", time.Minute, nil).Release())
 }
 
 func TestOnlyAnHTTPSURLNamesAnAgent(t *testing.T) {
