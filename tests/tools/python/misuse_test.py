@@ -55,9 +55,9 @@ class Blocks(unittest.TestCase):
         with self.assertRaisesRegex(cachalot.LockLost, "expired"), held:
             self.fail("the block has run")
 
-    def test_a_timeout_of_none_is_refused(self):
-        with self.assertRaisesRegex(TypeError, "timeout .* not None"):
-            cachalot.connect("/absent/agent.sock", timeout=None)
+    def test_a_timeout_of_none_is_the_default(self):
+        with cachalot.connect("/absent/agent.sock", timeout=None) as client:
+            self.assertEqual(client._settings.timeout, 10)
 
     def test_an_awaitable_needs_async_with(self):
         with self.assertRaises((TypeError, AttributeError)), self.cluster.lock_async("k"):

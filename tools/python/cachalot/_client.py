@@ -59,7 +59,7 @@ def connect(
     private_key_file: Optional[Path] = None,
     ca_file: Optional[Path] = None,
     crl_file: Optional[Path] = None,
-    timeout: Duration = 10,
+    timeout: Union[Duration, None] = 10,
 ) -> Client:
     """A client of the cluster, for `with` or `async with`. It connects when it is first used.
 
@@ -75,10 +75,10 @@ def connect(
     private_key_file, ca_file, crl_file: the other files, which take precedence over those of
         a folder ($CACHALOT_CLIENT_KEY, _CA and _CRL).
     timeout: for how long a call tries the agents before it raises Unavailable. Waits for a lock
-        and watches go on for longer, once an agent has been reached.
+        and watches go on for longer, once an agent has been reached. None means 10 s.
     """
     if timeout is None:
-        raise TypeError("timeout is a number of seconds or a timedelta, not None")
+        timeout = 10
     if agent is None and port is None:
         agent = os.environ.get("CACHALOT_AGENT") or None
         if agent_user is None:
