@@ -266,7 +266,10 @@ TEST_F(MemoryTest, WhoLeftLastFoundsAgainAtOnce) {
 
 TEST_F(MemoryTest, WithoutAMemoryABirthIsQuarantinedAndSaysHowToAvoidIt) {
   has_state_dir_ = false;
+  // A default directory that could be used, but must not.
+  ASSERT_EQ(setenv("XDG_STATE_HOME", testing::TempDir().c_str(), 1), 0);
   Start({"--state-dir="});
+  unsetenv("XDG_STATE_HOME");
   const std::string lines = AwaitLine(" quarantined: ");
   EXPECT_THAT(lines, HasSubstr("memory_none: "));
   EXPECT_THAT(lines, HasSubstr("; no lock is granted for 1s"));

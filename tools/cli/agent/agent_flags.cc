@@ -40,11 +40,15 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
   command.add_flag(
       "--bootstrap", options.bootstrap,
       "bootstrap the cluster at once; only for its very first start");
-  AddOption(
-      command, "--state-dir", "DIR", options.state_dir,
-      "the directory for persistent cluster metadata; empty for none "
-      "[AGENT in /var/lib/cachalot/CLUSTER if root runs the agent, else in "
-      "$XDG_STATE_HOME/cachalot/CLUSTER; AGENT is the name or the port]")
+  // CLI11 2.7 would leave an optional unset for an empty value.
+  command
+      .add_option_function<std::string>(
+          "--state-dir",
+          [&options](const std::string& path) { options.state_dir = path; },
+          "the directory for persistent cluster metadata; empty for none "
+          "[AGENT in /var/lib/cachalot/CLUSTER if root runs the agent, else in "
+          "$XDG_STATE_HOME/cachalot/CLUSTER; AGENT is the name or the port]")
+      ->type_name("DIR")
       ->expected(0, 1);  // so that "--state-dir=" is an empty one
   AddOption(command, "--data-dir", "DIR", options.data_dir,
             "instead of --state-dir: also store the Raft log, so that "
