@@ -91,7 +91,7 @@ class Grant {
   // a lock is lost is not told later that it was not.
   absl::Duration Remaining(FastInstant now);
   // To be called before the application is told Remaining().
-  void NoteRead() { (is_use() ? cached_->was_read_ : was_read_).store(true); }
+  void NoteRead();
   // The thread in which the library runs work under the lock; none: no work.
   std::thread::id worker() const { return worker_.load(); }
   // Of the calling thread. The next use of a cached lock may have begun.
