@@ -59,6 +59,14 @@ void PadChunkSize(std::string& bytes, size_t at) {
   std::rotate(&bytes[digits], &bytes[spaces], &bytes[end]);
 }
 
+// The length of a last chunk that is followed by a bare line feed, or zero.
+size_t FindLooseEnd(absl::string_view bytes) {
+  const size_t zeros = absl::StartsWith(bytes, "\r\n") ? 2 : 0;
+  const size_t end = bytes.find_first_not_of('0', zeros);
+  if (end == bytes.npos || end == zeros) return 0;
+  return absl::StartsWith(bytes.substr(end), "\r\n\n") ? end + 3 : 0;
+}
+
 // Beast refuses a Connection header unless all its options are tokens.
 std::string KeepKnownOptions(absl::string_view options) {
   std::string line = kConnectionHeader;
@@ -148,7 +156,12 @@ size_t RequestParser::ReadBody(absl::string_view bytes) {
   while (!rest.empty() && !failure_.has_value()) {
     if (beast_->awaits_chunk())
       PadChunkSize(unparsed_, unparsed_.size() - rest.size());
-    const size_t count = Parse(rest);
+    size_t count = beast_->awaits_chunk() ? FindLooseEnd(rest) : 0;
+    if (count == 0) {
+      count = Parse(rest);
+    } else {
+      Parse(absl::StrCat(rest.substr(0, count - 1), "\r\n"));
+    }
     if (count == 0) break;
     rest.remove_prefix(count);
     if (beast_->get().body().size() > kHttpBodyBytesMax) FailAsTooLarge();

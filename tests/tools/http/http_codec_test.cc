@@ -108,6 +108,12 @@ TEST_F(HttpCodecTest, ReadsChunksAndIgnoresTrailers) {
   EXPECT_FALSE(codec_->Reply(OkReply()).closes);
 }
 
+TEST_F(HttpCodecTest, AcceptsABareLineFeedAfterTheLastChunk) {
+  const ClientCodec::Step step = codec_->Receive(absl::StrCat(
+      kChunkedHead, "17\r\n{\"key\":\"a\",\"token\":\"7\"}\r\n0\r\n\n"));
+  EXPECT_EQ(step.request.value().token, FencingToken(7));
+}
+
 TEST_F(HttpCodecTest, ReadsAnEmptyChunkedBodyByteByByte) {
   std::string sent;
   for (const char byte : absl::StrCat(kChunkedHead, "0\r\n\r\n"))
