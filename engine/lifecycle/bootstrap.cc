@@ -567,8 +567,13 @@ bool Bootstrap::GiveUpDeadBirth(const NodeCore& core,
   // An election takes a few saves, here and on disks that may be as slow.
   const absl::Duration saving = std::min(core.consensus.SaveTime(core.now.slow),
                                          limits::AdaptedTimeoutMax());
+  // The leader may have committed these entries, and be restarting with them.
+  const bool has_stored_entries =
+      core.options.keeps_log && core.consensus.last_index() > LogIndex();
+  const absl::Duration patience =
+      has_stored_entries ? JoinerPatience() : Patience();
   if (const SlowInstant end =
-          waiting_since_ + Patience() + kSavesPerElection * saving;
+          waiting_since_ + patience + kSavesPerElection * saving;
       end > core.now.slow) {
     unbind_at_ = end;
     return false;

@@ -1,5 +1,6 @@
 #include "engine/lifecycle/bootstrap.h"
 
+#include "engine/wire/codec.h"
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"
 
@@ -285,6 +286,23 @@ TEST_F(BootstrapTest, GivesUpAClusterThatShowsNoSignOfLifeForThirtySeconds) {
   LoseLeader();
   bootstrap_.NoteProgress(core_);
   EXPECT_EQ(bootstrap_.NextDeadline(core_), kNever);
+}
+
+TEST_F(BootstrapTest, AFounderWithStoredEntriesAwaitsARestartOfItsLeader) {
+  core_.options.keeps_log = true;
+  Remember({.past = {{kCluster, {.ids = {kSelf}}}}});
+  ASSERT_TRUE(Admits(kCluster, PushPull()));
+  const Entry first = {.term = Term(1),
+                       .kind = EntryKind::kConfiguration,
+                       .payload = SharedBytes(
+                           EncodeConfiguration({.voters = Voters({1, 2, 3})}))};
+  Receive(2, Append{.term = Term(1), .entries = {first}});
+  Save();
+  LoseLeader();
+  Pass(absl::Seconds(29));
+  EXPECT_FALSE(bootstrap_.GiveUpDeadBirth(core_, metadata_));
+  Pass(absl::Seconds(2));
+  EXPECT_TRUE(bootstrap_.GiveUpDeadBirth(core_, metadata_));
 }
 
 TEST_F(BootstrapTest, FoundersWithEmptyDirectoriesMayHaveGrantedAnything) {
