@@ -67,10 +67,11 @@ std::string WithHome(const std::string& path) {
   return home + path.substr(1);
 }
 
-// CLI11 splits a word like [a,b] into a list, but not one that ends in a zero
-// byte, which no word of a command line can have.
+// CLI11 splits a word like [a,b] into a list, and its later versions read
+// [[aa]] as [a]. It leaves a word alone that ends in a zero byte, which no word
+// of a command line can have.
 void Protect(std::string& word) {
-  if (absl::StartsWith(word, "[") && absl::EndsWith(word, "]")) word += '\0';
+  if (absl::EndsWith(word, "]")) word += '\0';
 }
 
 std::string Unprotected(const std::string& word) {
@@ -99,7 +100,7 @@ void Normalize(CLI::Option& option) {
   if (type == "HOST:PORT" || type == "TOKEN") option.transform(Trimmed);
   if (option.get_name() == "action") option.transform(Lowered);
   // The last to be added is the first to be applied.
-  if (!option.nonpositional()) option.transform(Unprotected);
+  option.transform(Unprotected);
 }
 
 bool IsExecutable(const std::filesystem::path& path) {
@@ -157,7 +158,7 @@ void Prepare(const CLI::App& command, std::vector<std::string>& words) {
   for (; at < words.size() && words[at] != "--"; ++at) {
     if (!absl::StartsWith(words[at], "--")) {
       has_operand = true;
-      if (!is_in_list) Protect(words[at]);
+      if (!is_in_list && !words[at].starts_with('-')) Protect(words[at]);
       continue;
     }
     const std::string flag = words[at].substr(0, words[at].find('='));
@@ -179,6 +180,8 @@ void Prepare(const CLI::App& command, std::vector<std::string>& words) {
                        "value, write ",
                        flag, "=", words[at]));
     }
+    // The value, or "--flag=value".
+    if (!is_in_list && at < words.size()) Protect(words[at]);
   }
   const bool runs_command = command.get_option_no_throw("command") != nullptr;
   if (runs_command && !has_operand && at + 1 < words.size() &&

@@ -220,6 +220,11 @@ class AgentTest(CommandLineTest):
         for key in ["-k", "nightly", "[a,b]"]:
             self.assertEqual(self.output("run", "--", key, "printenv", "CACHALOT_KEY"), key + "\n")
 
+    def test_brackets_in_the_value_of_an_option_are_text(self):
+        for key in ["[a]", "[a,b]", "[]", "[[11]]"]:
+            for also in [["--also", key], [f"--also={key}"]]:
+                self.assertIn(key, self.output("run", "main", *also, "--", PROGRAM, "locks"))
+
     def test_numbers_are_decimal(self):
         self.assertEqual(self.lock_of("--permits", "010")["permits"], 10)
         self.assertEqual(self.lock_of("--permits", "08")["permits"], 8)
