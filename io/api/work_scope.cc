@@ -49,7 +49,7 @@ bool WorkScope::Begin(const HeldLock& lock) {
 
 WorkScope* WorkScope::Outermost(LockService& service) {
   if (service.is_forked()) return nullptr;
-  return service.work().FindScope([](const WorkScope&) { return true; });
+  return service.work().FindScope([](const WorkScope*) { return true; });
 }
 
 void WorkScope::Defer(std::shared_future<absl::Status> end) {
@@ -59,7 +59,7 @@ void WorkScope::Defer(std::shared_future<absl::Status> end) {
 void WorkScope::NoteAssignment(const HeldLock& handle, const HeldLock& lock) {
   if (lock.grant_ == nullptr || lock.service_->is_forked()) return;
   WorkScope* const scope = lock.service_->work().FindScope(
-      [&](const WorkScope& each) { return each.lock_ == &handle; });
+      [&](const WorkScope* each) { return each->lock_ == &handle; });
   if (scope == nullptr) return;
   const std::shared_ptr<Grant> former = scope->grant_;
   if (!scope->Begin(lock)) {

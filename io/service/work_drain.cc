@@ -30,11 +30,11 @@ void WorkDrain::RemoveScope(std::thread::id thread, const WorkScope* scope) {
 }
 
 WorkScope* WorkDrain::FindScope(
-    absl::FunctionRef<bool(const WorkScope&)> matches) {
+    absl::FunctionRef<bool(const WorkScope*)> matches) {
   if (!has_work_) return nullptr;
   const absl::MutexLock lock(&mutex_);
   auto [entry, end] = scopes_.equal_range(std::this_thread::get_id());
-  while (entry != end && !matches(*entry->second)) ++entry;
+  while (entry != end && !matches(entry->second)) ++entry;
   return entry == end ? nullptr : entry->second;
 }
 

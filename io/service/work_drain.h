@@ -33,7 +33,7 @@ class WorkDrain {
   void AddScope(std::thread::id thread, WorkScope* scope);
   void RemoveScope(std::thread::id thread, const WorkScope* scope);
   // The outermost scope of the calling thread that `matches`, or null.
-  WorkScope* FindScope(absl::FunctionRef<bool(const WorkScope&)> matches);
+  WorkScope* FindScope(absl::FunctionRef<bool(const WorkScope*)> matches);
   // A call of RunCron() counts while it is outside its job's function.
   void CountRunner(int change);
   bool has_runners() const { return runners_ > 0; }
