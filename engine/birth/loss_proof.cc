@@ -144,13 +144,36 @@ bool LossProof::IsComplete(const VotingRecord& own) const {
   return standing.missing == 0 || HaveAllFoundersEnded(own);
 }
 
+bool LossProof::IsBroken(const std::vector<NodeId>& voters) const {
+  return !voters.empty() && CountEnded(voters) >= BlockingCount(voters.size());
+}
+
 // During a change a leader needs both lists.
 bool LossProof::IsHopeless(const Configuration& configuration) const {
-  const auto is_broken = [this](const std::vector<Voter>& voters) {
-    return !voters.empty() &&
-           CountEnded(IdsOf(voters)) >= BlockingCount(voters.size());
+  return IsBroken(IdsOf(configuration.voters)) ||
+         IsBroken(IdsOf(configuration.outgoing));
+}
+
+bool LossProof::MayNeedVoteOf(NodeId self, Term last_term,
+                              LogIndex configured_at) const {
+  const auto is_usable_by = [&](const VotingRecord& record, NodeId voter) {
+    return std::pair(record.last_term, record.configured_at) >
+               std::pair(last_term, configured_at) &&
+           !IsBroken(record.voters) && !IsBroken(record.outgoing) &&
+           (absl::c_linear_search(record.voters, voter) ||
+            absl::c_linear_search(record.outgoing, voter));
   };
-  return is_broken(configuration.voters) || is_broken(configuration.outgoing);
+  // A voter may have the configuration until it reports an unusable one.
+  const auto may_be_elected = [&](NodeId voter) {
+    const auto report = others_.find(voter);
+    return voter != self && !HasEnded(voter) &&
+           (report == others_.end() || is_usable_by(report->second, voter));
+  };
+  const VotingRecord none;
+  const VotingRecord& newest = FindNewest(none);
+  return is_usable_by(newest, self) &&
+         (absl::c_any_of(newest.voters, may_be_elected) ||
+          absl::c_any_of(newest.outgoing, may_be_elected));
 }
 
 }  // namespace cachalot

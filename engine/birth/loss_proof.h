@@ -57,6 +57,10 @@ class LossProof {
   // Whether the voters of `configuration` will never elect a leader again.
   // Others, of whom this node has not heard, might: so it proves no loss.
   bool IsHopeless(const Configuration& configuration) const;
+  // Whether another member may yet be elected with the vote of `self`, under a
+  // configuration that the log of `self` lacks. That log ends in `last_term`,
+  // and has its newest configuration at `configured_at`.
+  bool MayNeedVoteOf(NodeId self, Term last_term, LogIndex configured_at) const;
   // No token that a process has heard of which has told its votes is above it.
   FencingToken tokens_seen() const { return tokens_seen_; }
   // The longest quarantine that one of them asks for (B5).
@@ -70,6 +74,7 @@ class LossProof {
   const VotingRecord& FindNewest(const VotingRecord& own) const;
   bool HasEnded(NodeId voter) const;
   size_t CountEnded(const std::vector<NodeId>& voters) const;
+  bool IsBroken(const std::vector<NodeId>& voters) const;
   bool HaveAllFoundersEnded(const VotingRecord& own) const;
 
   // Fixed. None: there is nothing to prove.

@@ -85,6 +85,20 @@ std::optional<PushPull> LossRecovery::AskForFormerVotes(
   return own;
 }
 
+std::optional<PushPull> LossRecovery::AnswerMember(const NodeCore& core,
+                                                   const Metadata& metadata,
+                                                   const QuorumMonitor& monitor,
+                                                   const PushPull& question) {
+  if (question.is_reply) return std::nullopt;
+  // It may be a voter without knowing so. It then asks nobody, and the others
+  // would wait for it to be elected (B9).
+  if (core.consensus.last_index() > LogIndex() && !monitor.MayBeLed(core) &&
+      !monitor.majority().is_watching()) {
+    return metadata.FormerVotes(core, monitor);
+  }
+  return metadata.AnswerVotes(core, monitor, question);
+}
+
 LossRecovery::Loss LossRecovery::WeighVotes(const NodeCore& core,
                                             const Metadata& metadata,
                                             const QuorumMonitor& monitor,
@@ -102,7 +116,10 @@ LossRecovery::Loss LossRecovery::WeighVotes(const NodeCore& core,
   // vote by now.
   const bool is_hopeless =
       bootstrap.loss_proof().IsHopeless(core.consensus.configuration());
-  if (!has_ended && !is_hopeless) return Loss::kNotKnown;
+  const Log& log = core.consensus.log();
+  const bool is_needed = bootstrap.loss_proof().MayNeedVoteOf(
+      core.id(), log.last_term(), log.configuration_index());
+  if (!has_ended && (!is_hopeless || is_needed)) return Loss::kNotKnown;
   // The sender may be a clone of a voter, and an election takes a moment.
   const bool may_elect =
       core.options.keeps_log && core.IsInService() && !has_no_leader;

@@ -47,6 +47,11 @@ class LossRecovery {
   std::optional<PushPull> AskForFormerVotes(NodeCore& core,
                                             const Metadata& metadata,
                                             const QuorumMonitor& monitor);
+  // The answer to that question, if this member has anything to report.
+  static std::optional<PushPull> AnswerMember(const NodeCore& core,
+                                              const Metadata& metadata,
+                                              const QuorumMonitor& monitor,
+                                              const PushPull& question);
   // A process that was in this cluster tells of its former votes.
   Loss WeighVotes(const NodeCore& core, const Metadata& metadata,
                   const QuorumMonitor& monitor, Bootstrap& bootstrap,

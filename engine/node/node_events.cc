@@ -341,10 +341,8 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
               core_.AddPredecessor(lost);
             if (m.sought == core_.identity.cluster &&
                 core_.phase == Phase::kMember) {
-              std::optional<PushPull> answer;
-              if (!m.is_reply) {
-                answer = metadata_.AnswerVotes(core_, monitor_, m);
-              }
+              std::optional<PushPull> answer =
+                  LossRecovery::AnswerMember(core_, metadata_, monitor_, m);
               if (answer.has_value()) {
                 core_.out.Send({.to = from, .message = *std::move(answer)});
               }

@@ -402,6 +402,9 @@ mutants(
         "//tests/engine/node:replica_test": {
             "//engine/core:replica.cc": ["stale_table_installed"],
         },
+        "//tests/engine/node:loss_recovery_test": {
+            "//engine/lifecycle:loss_recovery.cc": ["lagging_voter_gives_up"],
+        },
         "//tests/engine/node:salvage_test": {
             "//engine/locks:restore_progress.cc": ["salvage_enters_an_open_table"],
             "//engine/lifecycle:salvage.cc": ["older_values_stay_pending"],

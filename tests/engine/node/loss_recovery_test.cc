@@ -86,6 +86,56 @@ TEST_F(LossRecoveryTest, GivesUpOnlyAClusterInWhichItHasTakenPart) {
   EXPECT_FALSE(is_hopeless());
 }
 
+TEST_F(LossRecoveryTest, ALaggingVoterKeepsItsVoteWhileAnotherCanBeElected) {
+  Follow({2});
+  metadata_.NoteMemory(core_, /*founders=*/0);
+  LoseLeader();
+  const auto gives_up = [this](int from, const VotingRecord& votes) {
+    return recovery_.WeighVotes(core_, metadata_, monitor_, bootstrap_,
+                                Id(from),
+                                {.sought = kCluster, .votes = votes}) ==
+           LossRecovery::Loss::kHopeless;
+  };
+  const VotingRecord later = {.last_term = core_.consensus.log().last_term(),
+                              .configured_at = LogIndex(9),
+                              .voters = {Id(1), Id(2), Id(3)}};
+  VotingRecord of_ended_leader = later;
+  of_ended_leader.ids = {Id(2)};
+  VotingRecord joint = later;
+  joint.configured_at = LogIndex(8);
+  joint.outgoing = {Id(2)};
+
+  bootstrap_.ComeBackToCluster(core_, metadata_, monitor_);
+  EXPECT_FALSE(gives_up(9, of_ended_leader));
+  EXPECT_FALSE(gives_up(3, later));
+  EXPECT_TRUE(gives_up(3, joint)) << "3 needs the vote of 2";
+  EXPECT_TRUE(gives_up(3, {})) << "3 does not know that it votes";
+
+  bootstrap_.ComeBackToCluster(core_, metadata_, monitor_);
+  EXPECT_FALSE(gives_up(9, of_ended_leader));
+  EXPECT_TRUE(gives_up(8, {.ids = {Id(3)}}));
+
+  bootstrap_.ComeBackToCluster(core_, metadata_, monitor_);
+  of_ended_leader.voters = {Id(2), Id(3), Id(4)};
+  EXPECT_TRUE(gives_up(9, of_ended_leader)) << "it has no vote there";
+}
+
+TEST_F(LossRecoveryTest, ALeaderlessLearnerReportsThatItKnowsOfNoVote) {
+  const auto answers = [this](bool is_reply) {
+    return LossRecovery::AnswerMember(
+               core_, metadata_, monitor_,
+               {.is_reply = is_reply, .sought = kCluster})
+        .has_value();
+  };
+  Follow({2});
+  monitor_.NoteToldOfLeader(now());
+  EXPECT_FALSE(answers(/*is_reply=*/false));
+  LoseLeader();
+  Pass(absl::Seconds(10));
+  EXPECT_TRUE(answers(/*is_reply=*/false));
+  EXPECT_FALSE(answers(/*is_reply=*/true));
+}
+
 TEST_F(LossRecoveryTest, AnUnprovenLossAssumesTheLongestLease) {
   core_.options.on_majority_loss = OnMajorityLoss::kRecover;
   core_.options.founders = {"n1", "n2", "n3"};
