@@ -9,6 +9,7 @@ room(
         "//engine/client",
         "//engine/consensus",
         "//engine/core",
+        "//engine/jobs",
         "//engine/locks",
         "//engine/membership",
         "//engine/requests",

@@ -4,28 +4,19 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/container/btree_map.h"
-#include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
+#include "engine/lifecycle/restored_jobs.h"
 
 namespace cachalot {
 namespace {
 
-bool IsCronTick(absl::string_view key, absl::string_view value) {
-  absl::Time tick;
-  return absl::StartsWith(key, kCronPrefix) &&
-         absl::ParseTime(absl::RFC3339_full, value, &tick, nullptr);
-}
-
-// The times of cron records do not count, because every restore replaces them.
 bool Includes(const KeptValues& all, const KeptValues& some) {
   const absl::btree_map<absl::string_view, absl::string_view> index(all.begin(),
                                                                     all.end());
   return absl::c_all_of(some, [&index](const KeptValue& kept) {
     const auto found = index.find(kept.first);
-    return found != index.end() && (found->second == kept.second ||
-                                    (IsCronTick(kept.first, kept.second) &&
-                                     IsCronTick(kept.first, found->second)));
+    return found != index.end() &&
+           AreEqualOnceRestored(kept.first, kept.second, found->second);
   });
 }
 

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/checksum.h"
+#include "engine/lifecycle/restored_jobs.h"
 #include "engine/lifecycle/stored_log.h"
 #include "engine/types/fingerprint.h"
 
@@ -82,20 +82,6 @@ bool MaySendPart(const NodeCore& core, Backup::Use use) {
          age >= std::min(kOrderedHeadStart, quarantine / 2);
 }
 
-// The lost cluster may have started every tick until `now`, so the record of a
-// scheduled job moves there. The digits below a millisecond identify the
-// schedule (engine/jobs/tick_plan.cc), and stay.
-void SkipPastTicks(absl::Time now, KeptValue& kept) {
-  absl::Time tick;
-  if (!absl::StartsWith(kept.first, kCronPrefix) ||
-      !absl::ParseTime(absl::RFC3339_full, kept.second, &tick, nullptr) ||
-      tick < absl::UnixEpoch() || tick >= now) {
-    return;
-  }
-  tick += absl::Ceil(now - tick, absl::Milliseconds(1));
-  kept.second = absl::FormatTime(tick, absl::UTCTimeZone());
-}
-
 RestoreValues PartOf(const NodeCore& core, const Backup& backup,
                      uint64_t source, uint32_t first) {
   const absl::Time now =
@@ -113,7 +99,7 @@ RestoreValues PartOf(const NodeCore& core, const Backup& backup,
     KeptValue& kept = part.values.emplace_back(
         i < backup.values.size() ? backup.values[i]
                                  : KeptValue(kRestoreKey, NameOf(backup)));
-    SkipPastTicks(now, kept);
+    SkipDueRuns(now, kept);
     bytes += kBytesPerValue + kept.first.size() + kept.second.size();
   }
   return part;

@@ -140,9 +140,9 @@ mutants(
             "//engine/lifecycle:value_restore.cc": [
                 "only_recovery_keeps_values",
                 "recovery_drops_the_values",
-                "restore_repeats_ticks",
                 "untaken_values_are_dropped",
             ],
+            "//engine/lifecycle:restored_jobs.cc": ["restore_repeats_ticks"],
             "//engine/locks:lock.cc": [
                 "bytes_of_waiters_not_given_back",
                 "last_come_first_served",

@@ -13,6 +13,7 @@ room_tests(
         "//engine/birth",
         "//engine/consensus",
         "//engine/core",
+        "//engine/jobs",
         "//engine/lifecycle",
         "//engine/locks",
         "//engine/membership",

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/jobs/job_status.h"
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"
 
@@ -101,6 +102,23 @@ TEST_F(ValueRestoreTest, OnlyPastTicksOfJobsMoveToThePresent) {
   Commit();
   values[2].second = "1970-01-01T00:00:09.001+00:00";
   EXPECT_EQ(ValuesOf(core_.table()), values);
+}
+
+TEST_F(ValueRestoreTest, CancelsATriggerThatMayHaveRun) {
+  Lead({}, {.features = kAllFeatures});
+  JobStatus status = {.runs = 3, .triggered_at = absl::FromUnixSeconds(1)};
+  const KeptValues saved = {{"cron/a#status", status.ToString()},
+                            {"other#status", status.ToString()}};
+  Keep(kOrdered, saved);
+  Sends();
+  Commit();
+  status.triggered_at.reset();
+  EXPECT_EQ(ValuesOf(core_.table()),
+            (KeptValues{{"cron/a#status", status.ToString()}, saved[1]}));
+  Keep(kSalvaged, saved);
+  Sends();
+  EXPECT_FALSE(restore_.has_values());
+  EXPECT_TRUE(NextSave().orphans.empty()) << "another survivor has no more";
 }
 
 TEST_F(ValueRestoreTest, ValuesOfItsOwnClusterAreKeptUntilThatCommits) {
