@@ -20,16 +20,6 @@ bool Includes(const KeptValues& all, const KeptValues& some) {
   });
 }
 
-// Of two logs of one cluster: whether `log` is more up to date, as in Raft.
-// The backup of an operator does not say where its log ended.
-bool Supersedes(const Backup& log, const Backup& earlier) {
-  const VotingRecord& end = log.memory.votes;
-  const VotingRecord& earlier_end = earlier.memory.votes;
-  return earlier_end.configured_at != LogIndex() &&
-         std::pair(end.last_term, end.configured_at) >
-             std::pair(earlier_end.last_term, earlier_end.configured_at);
-}
-
 }  // namespace
 
 KeptValues ValuesOf(const LockTable& table) {
@@ -50,7 +40,7 @@ void Salvage::TakeLog(const LockTable& table, Term last_term, Memory memory,
     const bool adds_nothing = Includes(pending->values, own.values);
     const bool has_erased = table.ListValues().size() < table.restore().taken;
     if (pending->memory.cluster == own.memory.cluster
-            ? !Supersedes(own, *pending)
+            ? !own.log_end().Supersedes(pending->log_end())
             : adds_nothing && !has_erased) {
       if (use == Backup::Use::kOrdered) pending->use = use;
       if (!adds_nothing) orphans.push_back(std::move(own));

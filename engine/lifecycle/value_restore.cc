@@ -71,17 +71,6 @@ bool RepeatsRestore(const NodeCore& core, const Backup& backup,
          IsRestoreOver(core.table(), backup, source);
 }
 
-bool MaySendPart(const NodeCore& core, Backup::Use use) {
-  if (core.consensus.leader().IsNone()) return false;
-  const uint32_t features = core.consensus.committed_features();
-  if (use == Backup::Use::kOrdered) return (features & kFeatureRecovery) != 0;
-  const absl::Duration age =
-      core.consensus.TimeAt(core.now.slow) - ClusterTime();
-  const absl::Duration quarantine = core.table().opens_at() - ClusterTime();
-  return (features & kFeatureSalvage) != 0 && core.IsClosed() &&
-         age >= std::min(kOrderedHeadStart, quarantine / 2);
-}
-
 RestoreValues PartOf(const NodeCore& core, const Backup& backup,
                      uint64_t source, uint32_t first) {
   const absl::Time now =
@@ -142,6 +131,33 @@ bool ValueRestore::Offers(const NodeCore& core) const {
          (source == 0 || source == source_);
 }
 
+void ValueRestore::HearOffer(const NodeCore& core, const LogEnd& offered) {
+  if (!has_values() || core.phase != Phase::kSeeking) return;
+  const Backup& pending = *salvage_.pending;
+  const bool is_chosen =
+      core.options.force_bootstrap ||
+      (pending.use == Backup::Use::kOrdered && !core.MayRecover());
+  if (!is_chosen && offered.Supersedes(pending.log_end()))
+    is_superseded_ = true;
+}
+
+// The table takes the first source, so the better sources begin earlier.
+bool ValueRestore::MaySendPart(const NodeCore& core) const {
+  if (core.consensus.leader().IsNone()) return false;
+  const absl::Duration age =
+      core.consensus.TimeAt(core.now.slow) - ClusterTime();
+  const absl::Duration quarantine = core.table().opens_at() - ClusterTime();
+  // The table learns of its quarantine from the first entry of a leader.
+  if (is_superseded_ &&
+      age < std::max(quarantine, core.identity.quarantine) * 3 / 4)
+    return false;
+  const uint32_t features = core.consensus.committed_features();
+  if (salvage_.pending->use == Backup::Use::kOrdered)
+    return (features & kFeatureRecovery) != 0;
+  return (features & kFeatureSalvage) != 0 && core.IsClosed() &&
+         age >= std::min(kOrderedHeadStart, quarantine / 2);
+}
+
 // Whether the cluster has opened, and this node's table has all that was
 // committed before the node joined, or never will.
 bool ValueRestore::HasCaughtUp(const NodeCore& core) {
@@ -154,6 +170,9 @@ bool ValueRestore::HasCaughtUp(const NodeCore& core) {
 
 void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
                         RequestRouter& router) {
+  core.offered = core.phase == Phase::kSeeking && Offers(core)
+                     ? salvage_.pending->log_end()
+                     : LogEnd();
   if (!has_values()) return;
   const SlowInstant retry_at = std::exchange(next_send_, SlowInstant::Never());
   const bool has_caught_up = HasCaughtUp(core);
@@ -183,7 +202,7 @@ void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
       (has_caught_up && !enters_open_table)) {
     return Finish(core, metadata);
   }
-  if (!Offers(core) || !MaySendPart(core, pending.use)) return;
+  if (!Offers(core) || !MaySendPart(core)) return;
   const RestoreProgress& progress = core.table().restore();
   if (sent_from_ == progress.taken && core.now.slow < retry_at &&
       retry_at != SlowInstant::Never()) {
@@ -221,6 +240,7 @@ void ValueRestore::Finish(NodeCore& core, Metadata& metadata) {
 void ValueRestore::Save(NodeCore& core, Metadata& metadata) {
   if (!core.options.memory.has_value()) salvage_.orphans.clear();
   source_ = 0;
+  is_superseded_ = false;
   next_send_ = served_since_ = SlowInstant::Never();
   is_saved_ = false;
   metadata.Save(core);

@@ -27,6 +27,9 @@ class ValueRestore {
   // To be called before the node gives up its log. A log in memory counts only
   // with kOrdered.
   void KeepOwnValues(NodeCore& core, Metadata& metadata, Backup::Use use);
+  // Another process will offer the values of that log. Not to be called at a
+  // node that an operator has told to recover.
+  void HearOffer(const NodeCore& core, const LogEnd& offered);
   // To be called after each step: sends the next part when it is due.
   void Fire(NodeCore& core, Metadata& metadata, RequestRouter& router);
   // Adds to an order to save what no earlier order has carried.
@@ -43,6 +46,7 @@ class ValueRestore {
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
+  bool MaySendPart(const NodeCore& core) const;
   bool HasCaughtUp(const NodeCore& core);
   void Finish(NodeCore& core, Metadata& metadata);
   void Save(NodeCore& core, Metadata& metadata);
@@ -52,6 +56,7 @@ class ValueRestore {
   // Since when the node has had a session without receiving the log.
   SlowInstant served_since_ = SlowInstant::Never();
   bool is_saved_ = true;
+  bool is_superseded_ = false;  // another process offers a later log
   uint32_t sent_from_ = 0;  // RestoreValues::first of the last part
   SlowInstant next_send_ = SlowInstant::Never();  // if that part is lost
 };

@@ -283,6 +283,7 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
         if (bootstrap_.MeetFounder(core_, metadata_, envelope, *list)) {
           recovery_.HearSurvivor(core_, envelope.from, *list);
         }
+        if (bootstrap_.seeks_freely()) restore_.HearOffer(core_, list->offered);
         bootstrap_.AnswerSeeker(core_, metadata_, envelope, *list, origin);
       }
       return true;

@@ -21,6 +21,9 @@ struct Backup {
   KeptValues values;        // those that stay
   Use use = Use::kOrdered;  // stored in the name of the file, not in its bytes
 
+  LogEnd log_end() const {
+    return {memory.cluster, memory.votes.last_term, memory.votes.configured_at};
+  }
   friend bool operator==(const Backup&, const Backup&) = default;
 };
 

@@ -39,6 +39,20 @@ struct VotingRecord {
   friend bool operator==(const VotingRecord&, const VotingRecord&) = default;
 };
 
+// The last entry of a log that has been given up.
+struct LogEnd {
+  ClusterId cluster;
+  Term term;
+  LogIndex index;  // zero: not known, as in the backup of an operator
+
+  // Whether this log is of the same cluster and more up to date, as in Raft.
+  bool Supersedes(const LogEnd& other) const {
+    return cluster == other.cluster && other.index != LogIndex() &&
+           (term != other.term ? term > other.term : index > other.index);
+  }
+  friend bool operator==(const LogEnd&, const LogEnd&) = default;
+};
+
 // What a process knows of a cluster that it does not look for. Others may: one
 // that was down when all others went on to the next cluster, or one that alone
 // knows that a birth was completed.

@@ -15,6 +15,13 @@ Predecessor ToPredecessor(const wire::Predecessor& lost) {
   return {ToId<ClusterId>(&lost.cluster()), ToId<NodeId>(&lost.member())};
 }
 
+LogEnd ReadLogEnd(Reader& reader, const wire::LogEnd* end) {
+  if (end == nullptr) return {};
+  return {.cluster = ToId<ClusterId>(&end->cluster()),
+          .term = reader.Ordinal<Term>(end->term()),
+          .index = reader.Ordinal<LogIndex>(end->index())};
+}
+
 }  // namespace
 
 Offset<wire::MemberFact> ToTable(Writer& writer, const MemberFact& fact) {
@@ -122,6 +129,9 @@ Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {
       writer.Structs(push_pull.predecessors, [](const Predecessor& lost) {
         return wire::Predecessor(ToWire(lost.cluster), ToWire(lost.member));
       });
+  const wire::LogEnd offered(ToWire(push_pull.offered.cluster),
+                             push_pull.offered.term.value(),
+                             push_pull.offered.index.value());
   return wire::CreatePushPull(
       writer.builder(), push_pull.is_reply, push_pull.is_join,
       push_pull.token_base.number(), founders, members, push_pull.is_led, name,
@@ -130,7 +140,7 @@ Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {
       absl::ToInt64Nanoseconds(push_pull.session_ttl_max),
       push_pull.founds_by_order, push_pull.knows_predecessor,
       push_pull.is_newcomer, push_pull.has_opened, push_pull.is_protected,
-      predecessors);
+      predecessors, push_pull.offered == LogEnd() ? nullptr : &offered);
 }
 
 PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
@@ -157,6 +167,7 @@ PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
       .is_protected = push_pull.is_protected(),
       .predecessors = reader.Structs(push_pull.predecessors(), Memory::kPastMax,
                                      "predecessors", ToPredecessor),
+      .offered = ReadLogEnd(reader, push_pull.offered()),
       .members = ReadFacts(reader, push_pull.members()),
       .cluster_name = reader.Text(push_pull.cluster_name(),
                                   limits::kNameBytesMax, "cluster_name")};

@@ -135,6 +135,8 @@ struct PushPull {
   // To a member of another cluster: ClusterUse::Stake::kProtected.
   bool is_protected = false;
   std::vector<Predecessor> predecessors;  // at most Memory::kPastMax
+  // Of a sender without a cluster: the log whose values it offers to the next.
+  LogEnd offered;
   std::vector<MemberFact> members;
   std::string cluster_name;  // the sender's NodeOptions::cluster
 

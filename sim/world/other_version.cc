@@ -37,6 +37,7 @@ std::string AsRelease0100(const std::string& bytes) {
                           list.is_newcomer = list.has_opened =
                               list.is_protected = false;
                           list.predecessors.clear();
+                          list.offered = {};
                         },
                         [](ClusterMet& met) {
                           met = {met.cluster, met.address};

@@ -408,7 +408,10 @@ mutants(
         "//tests/engine/node:salvage_test": {
             "//engine/locks:restore_progress.cc": ["salvage_enters_an_open_table"],
             "//engine/lifecycle:salvage.cc": ["older_values_stay_pending"],
-            "//engine/lifecycle:value_restore.cc": ["values_kept_only_in_memory"],
+            "//engine/lifecycle:value_restore.cc": [
+                "stale_founder_restores_first",
+                "values_kept_only_in_memory",
+            ],
         },
         "//tests/engine/node:successor_test": {
             "//engine/birth:birth.cc": ["survivor_ignored_by_empty_founders"],

@@ -98,6 +98,39 @@ TEST_F(SalvageTest, AVoterWaitsForItsQuorumBesideANewcomerUntilItIsRecovered) {
   EXPECT_EQ(ValueOf(4, "k"), "ours");
 }
 
+class StaleSurvivorTest : public SalvageTest {
+ protected:
+  // Of five founders, 1 and 2 survive. `stale` has missed the last write.
+  void LoseMostAfter(const std::string& last_write, int stale) {
+    cluster_ = TestCluster();
+    for (int node = 1; node <= 5; ++node) {
+      edits_[node] = [](NodeOptions& options) {
+        options.is_own_seed = false;
+        options.founders = {"n1", "n2", "n3", "n4", "n5"};
+        options.on_majority_loss = OnMajorityLoss::kRecover;
+      };
+    }
+    StartMembers(5);
+    Store(3, "k", "old");
+    Lose({stale});
+    Store(3, "k", last_write);
+    Lose({3, 4, 5});
+    Restart(stale);
+  }
+};
+
+TEST_F(StaleSurvivorTest, FoundersThatRecoverTakeTheValuesOfTheLatestLog) {
+  for (const std::string last_write : {"new", ""}) {
+    for (const int stale : {1, 2}) {
+      LoseMostAfter(last_write, stale);
+      StartEmpty(3);
+      cluster_.Run(absl::Minutes(3));
+      EXPECT_EQ(ValueOf(1, "k"), last_write) << stale;
+      EXPECT_THAT(OrphansOf(stale), ElementsAre("k=old"));
+    }
+  }
+}
+
 TEST_F(SalvageTest, ASurvivorCarriesItsValuesIntoTheClusterOfAnEmptyFounder) {
   StartMembers(3);
   Store(1, "k", "ours");

@@ -231,6 +231,7 @@ Message MessageGenerator::DrawMessage(size_t kind) {
                           [this] {
                             return Predecessor{DrawCluster(), DrawNode()};
                           }),
+                      .offered = {DrawCluster(), term, index},
                       .members = DrawFacts(),
                       .cluster_name = DrawBytes(0, limits::kNameBytesMax)};
     case 6:
