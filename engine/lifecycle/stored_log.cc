@@ -124,6 +124,12 @@ absl::StatusOr<StateChange> PrepareStart(const SavedState& saved,
   salvage.TakeLog(
       *table, LastTermOf(saved), DescribeStoredLog(saved, memory, *table),
       has_continued ? Backup::Use::kOutdated : Backup::Use::kSalvaged);
+  // The log that an operator has chosen keeps others out, even without values.
+  if (force_bootstrap && !has_continued && salvage.pending == nullptr) {
+    salvage.pending.Make() = {
+        .memory = DescribeStoredLog(saved, memory, *table),
+        .use = Backup::Use::kSalvaged};
+  }
   start.identity = Identity();
   start.restore = std::move(salvage.pending);
   start.restore.Make();

@@ -154,8 +154,11 @@ bool ValueRestore::MaySendPart(const NodeCore& core) const {
   const uint32_t features = core.consensus.committed_features();
   if (salvage_.pending->use == Backup::Use::kOrdered)
     return (features & kFeatureRecovery) != 0;
+  // Only a founder's identity has a quarantine.
+  const bool is_forced = core.options.force_bootstrap &&
+                         core.identity.quarantine > absl::ZeroDuration();
   return (features & kFeatureSalvage) != 0 && core.IsClosed() &&
-         age >= std::min(kOrderedHeadStart, quarantine / 2);
+         (is_forced || age >= std::min(kOrderedHeadStart, quarantine / 2));
 }
 
 // Whether the cluster has opened, and this node's table has all that was

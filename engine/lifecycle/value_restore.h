@@ -57,7 +57,7 @@ class ValueRestore {
   SlowInstant served_since_ = SlowInstant::Never();
   bool is_saved_ = true;
   bool is_superseded_ = false;  // another process offers a later log
-  uint32_t sent_from_ = 0;  // RestoreValues::first of the last part
+  uint32_t sent_from_ = 0;      // RestoreValues::first of the last part
   SlowInstant next_send_ = SlowInstant::Never();  // if that part is lost
 };
 

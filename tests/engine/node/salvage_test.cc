@@ -131,6 +131,16 @@ TEST_F(StaleSurvivorTest, FoundersThatRecoverTakeTheValuesOfTheLatestLog) {
   }
 }
 
+TEST_F(StaleSurvivorTest, AForcedBootstrapWithoutValuesKeepsOthersOut) {
+  LoseMostAfter("", /*stale=*/2);
+  cluster_.Run(absl::Seconds(6));
+  edits_[1] = [](NodeOptions& options) { options.force_bootstrap = true; };
+  Restart(1);
+  EXPECT_EQ(ValueOf(1, "k"), "");
+  EXPECT_THAT(OrphansOf(2), ElementsAre("k=old"));
+  EXPECT_THAT(OrphansOf(1), IsEmpty());
+}
+
 TEST_F(SalvageTest, ASurvivorCarriesItsValuesIntoTheClusterOfAnEmptyFounder) {
   StartMembers(3);
   Store(1, "k", "ours");
