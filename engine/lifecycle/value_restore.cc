@@ -131,8 +131,14 @@ bool ValueRestore::Offers(const NodeCore& core) const {
          (source == 0 || source == source_);
 }
 
+bool ValueRestore::ExpectsValues(const NodeCore& core) const {
+  return Offers(core) || has_heard_offer_;
+}
+
 void ValueRestore::HearOffer(const NodeCore& core, const LogEnd& offered) {
-  if (!has_values() || core.phase != Phase::kSeeking) return;
+  if (core.phase != Phase::kSeeking) return;
+  has_heard_offer_ |= !offered.cluster.IsNone();
+  if (!has_values()) return;
   const Backup& pending = *salvage_.pending;
   const bool is_chosen =
       core.options.force_bootstrap ||
@@ -176,6 +182,8 @@ void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
   core.offered = core.phase == Phase::kSeeking && Offers(core)
                      ? salvage_.pending->log_end()
                      : LogEnd();
+  if (core.table().restore().source != 0 || core.client.has_session())
+    has_heard_offer_ = false;
   if (!has_values()) return;
   const SlowInstant retry_at = std::exchange(next_send_, SlowInstant::Never());
   const bool has_caught_up = HasCaughtUp(core);
@@ -258,7 +266,8 @@ void ValueRestore::AddTo(StateChange& change) {
 
 bool ValueRestore::DelaysReads(const NodeCore& core) const {
   const bool is_restoring =
-      Offers(core) || core.table().restore().closed_until != ClusterTime();
+      ExpectsValues(core) ||
+      core.table().restore().closed_until != ClusterTime();
   return is_restoring &&
          (core.IsClosed() || core.table().last_token().IsNone());
 }

@@ -37,9 +37,11 @@ class ValueRestore {
   SlowInstant NextDeadline() const { return next_send_; }
 
   bool has_values() const { return salvage_.pending != nullptr; }
-  // Whether they are meant for the node's cluster, so that its quarantine
-  // should not be ended yet.
+  // Whether they are meant for the node's cluster.
   bool Offers(const NodeCore& core) const;
+  // Whether its own values or another's are about to be restored, so that the
+  // quarantine should not be ended yet.
+  bool ExpectsValues(const NodeCore& core) const;
   // A read would miss values that are about to be restored.
   bool DelaysReads(const NodeCore& core) const;
 
@@ -56,8 +58,9 @@ class ValueRestore {
   // Since when the node has had a session without receiving the log.
   SlowInstant served_since_ = SlowInstant::Never();
   bool is_saved_ = true;
-  bool is_superseded_ = false;  // another process offers a later log
-  uint32_t sent_from_ = 0;      // RestoreValues::first of the last part
+  bool has_heard_offer_ = false;  // and the cluster has taken none yet
+  bool is_superseded_ = false;    // another process offers a later log
+  uint32_t sent_from_ = 0;        // RestoreValues::first of the last part
   SlowInstant next_send_ = SlowInstant::Never();  // if that part is lost
 };
 

@@ -387,7 +387,7 @@ void Node::Settle() {
   duties_.ProposeExpiry(core_);
   router_.UpdateLeader(core_);
   restore_.Fire(core_, metadata_, router_);
-  orders_.Fire(core_, restore_.Offers(core_), actions_);
+  orders_.Fire(core_, restore_.ExpectsValues(core_), actions_);
   roll_call_.Fire(core_, actions_);
   AnnounceSessionEnd();
   DrainClient();

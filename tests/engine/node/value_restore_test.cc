@@ -121,6 +121,18 @@ TEST_F(ValueRestoreTest, CancelsATriggerThatMayHaveRun) {
   EXPECT_TRUE(NextSave().orphans.empty()) << "another survivor has no more";
 }
 
+TEST_F(ValueRestoreTest, WaitsForValuesThatAnotherFounderHasOffered) {
+  restore_.HearOffer(core_, {});
+  EXPECT_FALSE(restore_.ExpectsValues(core_));
+  restore_.HearOffer(core_, {kForeign, Term(1), LogIndex(5)});
+  Lead({}, {.features = kAllFeatures});
+  Sends();
+  EXPECT_TRUE(restore_.ExpectsValues(core_) && restore_.DelaysReads(core_));
+  Apply({RestoreValues{.source = 1, .total = 1, .values = {{"a", "1"}}}});
+  Sends();
+  EXPECT_FALSE(restore_.ExpectsValues(core_) || restore_.DelaysReads(core_));
+}
+
 TEST_F(ValueRestoreTest, ValuesOfItsOwnClusterAreKeptUntilThatCommits) {
   Join();
   Keep(kSalvaged, {{"a", "1"}}, kCluster);
