@@ -67,6 +67,7 @@ Coordinator::Coordinator(std::unique_ptr<CoordinatorParts> parts)
 
 Coordinator::~Coordinator() {
   if (service()->is_forked() || !service()->work().Close()) return;
+  WorkScope::AbandonAll(*service());
   RunBlocking<absl::Status>(service(), [this](StatusCallback done) {
     PostAlways(*service(), std::move(done),
                [service = service().get(),

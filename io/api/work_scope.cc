@@ -15,6 +15,17 @@ absl::Status MemberIsEnding() {
       "this member has left, or is leaving: create a new one");
 }
 
+// exit() unwinds no stack, but destroys the calling thread's own variables.
+struct DeferredEnds {
+  ~DeferredEnds() {
+    for (const std::weak_ptr<LockService>& each : services) {
+      if (const auto service = each.lock()) WorkScope::AbandonAll(*service);
+    }
+  }
+
+  std::vector<std::weak_ptr<LockService>> services;
+};
+
 }  // namespace
 
 WorkScope::WorkScope(std::shared_ptr<LockService> service)
@@ -34,10 +45,33 @@ WorkScope::~WorkScope() {
     return;
   }
   service_->work().RemoveScope(thread_, this);
+  CountAsRunner(false);
   if (grant_ != nullptr) grant_->EndWork();
+  AwaitEnds();
+}
+
+void WorkScope::CountAsRunner(bool is_runner) {
+  if (service_->is_forked() ||
+      std::exchange(is_runner_, is_runner) == is_runner)
+    return;
+  service_->work().CountRunner(is_runner ? 1 : -1);
+  service_->gate().CountCaller(is_runner ? 1 : -1);
+}
+
+void WorkScope::AwaitEnds() {
   // Each turn advances the drain.
   if (service_->work().is_closed()) static_cast<void>(service_->Post([] {}));
   for (const auto& end : ends_) end.wait();
+}
+
+void WorkScope::AbandonAll(LockService& service) {
+  if (service.is_forked()) return;
+  const std::vector<WorkScope*> scopes = service.work().ListScopes();
+  for (WorkScope* const scope : scopes) {
+    scope->CountAsRunner(false);
+    if (scope->grant_ != nullptr) scope->grant_->EndWork();
+  }
+  for (WorkScope* const scope : scopes) scope->AwaitEnds();
 }
 
 bool WorkScope::Begin(const HeldLock& lock) {
@@ -54,6 +88,11 @@ WorkScope* WorkScope::Outermost(LockService& service) {
 
 void WorkScope::Defer(std::shared_future<absl::Status> end) {
   ends_.push_back(std::move(end));
+  thread_local DeferredEnds deferred;
+  std::erase_if(deferred.services, [this](const auto& service) {
+    return service.expired() || service.lock() == service_;
+  });
+  deferred.services.push_back(service_);
 }
 
 void WorkScope::NoteAssignment(const HeldLock& handle, const HeldLock& lock) {
@@ -72,14 +111,11 @@ void WorkScope::NoteAssignment(const HeldLock& handle, const HeldLock& lock) {
 
 RunnerScope::RunnerScope(const Coordinator& coordinator)
     : scope_(coordinator.service()) {
-  scope_.service_->gate().CountCaller(1);
-  scope_.service_->work().CountRunner(1);
+  scope_.CountAsRunner(true);
 }
 
-RunnerScope::~RunnerScope() {
-  if (scope_.service_->is_forked()) return;
-  scope_.service_->work().CountRunner(-1);
-  scope_.service_->gate().CountCaller(-1);
+bool RunnerScope::is_orphaned() const {
+  return !scope_.service_->is_forked() && scope_.service_->gate().is_stopped();
 }
 
 absl::Status RunnerScope::status() const {
@@ -90,9 +126,8 @@ absl::Status RunnerScope::status() const {
 bool RunnerScope::Run(const HeldLock& lock, absl::FunctionRef<void()> job) {
   const WorkScope work(lock);
   if (!work.status().ok()) return false;
-  WorkDrain& drain = scope_.service_->work();
-  drain.CountRunner(-1);
-  const absl::Cleanup resume = [&drain] { drain.CountRunner(1); };
+  scope_.CountAsRunner(false);
+  const absl::Cleanup resume = [this] { scope_.CountAsRunner(true); };
   job();
   return true;
 }

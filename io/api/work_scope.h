@@ -32,6 +32,9 @@ class WorkScope {
   static WorkScope* Outermost(LockService& service);
   // The work has called for this end, and waits for it when it has returned.
   void Defer(std::shared_future<absl::Status> end);
+  // This thread is in exit() or destroys the member, so its work may never
+  // return. Ends that work, and waits for the ends that it has deferred.
+  static void AbandonAll(LockService& service);
   // `lock` is about to be assigned to `handle`.
   static void NoteAssignment(const HeldLock& handle, const HeldLock& lock);
 
@@ -40,11 +43,14 @@ class WorkScope {
 
   explicit WorkScope(std::shared_ptr<LockService> service);
   bool Begin(const HeldLock& lock);
+  void CountAsRunner(bool is_runner);
+  void AwaitEnds();
 
   std::shared_ptr<LockService> service_;
   const std::thread::id thread_ = std::this_thread::get_id();
   const HeldLock* lock_ = nullptr;
   std::shared_ptr<Grant> grant_;
+  bool is_runner_ = false;
   absl::Status status_;
   std::vector<std::shared_future<absl::Status>> ends_;
 };
@@ -54,10 +60,11 @@ class RunnerScope {
  public:
   // REQUIRES: not in a child of fork().
   explicit RunnerScope(const Coordinator& coordinator);
-  ~RunnerScope();
 
   // FailedPrecondition: the member is ending, so the runner must return.
   absl::Status status() const;
+  // The member has stopped during Run(), so the coordinator may be gone.
+  bool is_orphaned() const;
   // Meanwhile the end waits only for as long as `lock` lasts. False: the member
   // is ending, and `job` was not called.
   bool Run(const HeldLock& lock, absl::FunctionRef<void()> job);

@@ -29,6 +29,7 @@ class CronDriver {
     while (true) {
       if (const absl::Status ending = scope_.status(); !ending.ok()) {
         if (!stop.stop_requested()) error_.Update(ending);
+        if (scope_.is_orphaned()) return error_;
         scheduler_.Stop(Now(), absl::ZeroDuration());
       }
       if (stop.stop_requested() || !error_.ok())

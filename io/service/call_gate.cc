@@ -47,6 +47,11 @@ void CallGate::AwaitCallers() {
   has_changed_.wait(lock, [this] { return callers_ == 0; });
 }
 
+bool CallGate::is_stopped() {
+  const std::lock_guard lock(mutex_);
+  return is_stopped_;
+}
+
 void CallGate::Set(bool& flag, bool value) {
   const std::lock_guard lock(mutex_);
   flag = value;

@@ -36,6 +36,7 @@ class CallGate {
   // Waits until no CallerScope of another thread is left. After Stop().
   void AwaitCallers();
   void CountCaller(int change);
+  bool is_stopped();
 
   void NoteReady(bool is_ready) { Set(is_ready_, is_ready); }
   void NoteLeaving() { Set(is_leaving_, true); }

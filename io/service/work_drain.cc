@@ -38,6 +38,14 @@ WorkScope* WorkDrain::FindScope(
   return entry == end ? nullptr : entry->second;
 }
 
+std::vector<WorkScope*> WorkDrain::ListScopes() {
+  const absl::MutexLock lock(&mutex_);
+  std::vector<WorkScope*> scopes;
+  auto [entry, end] = scopes_.equal_range(std::this_thread::get_id());
+  for (; entry != end; ++entry) scopes.push_back(entry->second);
+  return scopes;
+}
+
 void WorkDrain::CountRunner(int change) {
   has_work_ = true;
   runners_ += change;

@@ -34,6 +34,8 @@ class WorkDrain {
   void RemoveScope(std::thread::id thread, const WorkScope* scope);
   // The outermost scope of the calling thread that `matches`, or null.
   WorkScope* FindScope(absl::FunctionRef<bool(const WorkScope*)> matches);
+  // All scopes of the calling thread.
+  std::vector<WorkScope*> ListScopes();
   // A call of RunCron() counts while it is outside its job's function.
   void CountRunner(int change);
   bool has_runners() const { return runners_ > 0; }

@@ -173,6 +173,26 @@ TEST_P(EndingTest, TheLastRunKeepsItsResult) {
   EXPECT_EQ(status.last()->exit_code, 1);
 }
 
+// As exit() does with a static coordinator.
+TEST_P(EndingTest, AScheduledRunMayDestroyItsCoordinator) {
+  Owned process = StartProcess();
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      RunCron(*process, "job", CronSchedule::Parse("@every 100ms").value(),
+              [&](absl::Time, const HeldLock&) { process.reset(); })));
+  EXPECT_EQ(process, nullptr);
+}
+
+TEST_P(EndingTest, TheDestructorCompletesAShutdownThatItsWorkHasBegun) {
+  Owned process = StartProcess();
+  const auto work = [&] {
+    EXPECT_TRUE(process->Shutdown().ok());
+    process.reset();
+    EXPECT_TRUE(ann_->Get("key").value().holders.empty());
+  };
+  process->RunUnderLock("key", LongTtl(), {}, work).IgnoreError();
+  EXPECT_EQ(process, nullptr);
+}
+
 TEST_P(EndingTest, AnIdleRunnerLeavesItsTicksToOthersWhileWorkEnds) {
   Owned process = StartProcess();
   auto runner = std::async(std::launch::async, [own = process.get()] {
