@@ -68,7 +68,12 @@ class CronDriver {
       // Before the scheduler records a tick that cannot run here.
       if (!scope_.status().ok())
         scheduler_.Stop(Now(), absl::InfiniteDuration());
-      scheduler_.OnRunEnded(Now(), run.job, exit_code);
+      const HeldLock* const lock = requests_.Find(run.token);
+      const bool was_told =
+          lock != nullptr && lock->stop_token().stop_requested();
+      scheduler_.OnRunEnded(
+          Now(), run.job, exit_code,
+          was_told ? RunEnd::kInterrupted : RunEnd::kFinished);
       scheduler_.OnLockUnused(Now(), run.job);
     }
     return !out.starts.empty() || !out.messages.empty();

@@ -173,6 +173,23 @@ TEST_P(EndingTest, TheLastRunKeepsItsResult) {
   EXPECT_EQ(status.last()->exit_code, 1);
 }
 
+TEST_P(EndingTest, ARunThatWasToldToStopIsNotRetried) {
+  const Owned process = StartProcess();
+  std::future<absl::Status> closed;
+  const auto job = [&](const CronRun& run) {
+    closed = std::async(std::launch::async, [&] { return process->Close(); });
+    AwaitStop(run.lock.stop_token());
+    return absl::CancelledError("");
+  };
+  RunCronJob(*process, "job", CronSchedule::Parse("@every 100ms").value(), job,
+             {.retries = 1})
+      .IgnoreError();
+  const JobStatus status =
+      JobStatus::Parse(ann_->Get("cron/job#status").value().value);
+  EXPECT_NE(status.last(), nullptr);
+  EXPECT_FALSE(status.retry.has_value());
+}
+
 // As exit() does with a static coordinator.
 TEST_P(EndingTest, AScheduledRunMayDestroyItsCoordinator) {
   Owned process = StartProcess();
