@@ -132,6 +132,7 @@ absl::Status Coordinator::Convert(HeldLock& lock, TimeSpan ttl,
   absl::StatusOr<HeldLock> converted =
       Lock(lock.key(), ttl, std::move(options));
   if (!converted.ok()) return converted.status();
+  if (lock.grant_->keeps_values()) converted->KeepValues();
   lock = *std::move(converted);
   return absl::OkStatus();
 }

@@ -128,6 +128,7 @@ class [[nodiscard]] HeldLock {
   void Detach();
 
  private:
+  friend class Coordinator;
   friend class WorkScope;
 
   void EndBelief();

@@ -159,6 +159,16 @@ TEST_P(EndingTest, WorkKeepsALockThatItHasConverted) {
   EXPECT_TRUE(worker.get().value());
 }
 
+TEST_P(EndingTest, AConvertedLockStillKeepsItsValues) {
+  const Owned process = StartProcess();
+  HeldLock lock = process->Lock("key", LongTtl()).value();
+  lock.KeepValues();
+  ASSERT_TRUE(process->Convert(lock, LongTtl(), {}).ok());
+  ASSERT_TRUE(lock.SetValue("kept").ok());
+  ASSERT_TRUE(lock.Release().ok());
+  EXPECT_EQ(ann_->Get("key").value().value, "kept");
+}
+
 TEST_P(EndingTest, TheLastRunKeepsItsResult) {
   const Owned process = StartProcess();
   const auto job = [&](const CronRun&) {
