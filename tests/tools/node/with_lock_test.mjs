@@ -42,23 +42,9 @@ check("an error of the callback passes through, after the release", async (a) =>
   assert.deepEqual((await a.get("throw")).holders, []);
 });
 
-check("a callback that throws aborts its signal before the release", async (a) => {
-  const error = new Error("failed");
-  for (const method of ["withLock", "campaign"]) {
-    let seen;
-    await assert.rejects(a[method]("siblings", {}, (lock) => {
-      const { signal } = lock;
-      signal.onabort = () => seen = [lock.remainingMs > 0, signal.reason.name, signal.reason.cause];
-      return Promise.all([aborted(signal), Promise.reject(error)]);
-    }), (e) => e === error);
-    assert.deepEqual(seen, [true, "LockLostError", error]);
-  }
-});
-
-check("a signal that is first read after the callback has aborted only if it threw", async (a) => {
-  const failed = await a.withLock("late", {}, (lock) => Promise.reject(lock)).catch((lock) => lock);
-  const succeeded = await a.withLock("late", {}, (lock) => lock);
-  assert.deepEqual([failed.signal.aborted, succeeded.signal.aborted], [true, false]);
+check("a callback that throws leaves its signal usable", async (a) => {
+  const signal = await a.withLock("late", {}, (lock) => Promise.reject(lock.signal)).catch((e) => e);
+  assert.equal(signal.aborted, false);
 });
 
 check("a signal cancels the wait", (a, b) => a.withLock("cancel", {}, async () => {

@@ -43,7 +43,6 @@ export interface LockHandle extends Lock {
 export class Hold {
   private live?: LiveSignal;
   private heir?: string;
-  private failure?: LockLostError;
   private released?: Promise<void>;
 
   constructor(
@@ -66,13 +65,10 @@ export class Hold {
       this.checkHeld();
       return result;
     } catch (cause) {
-      // Tasks that the callback has started may still run, as after one rejection in Promise.all.
-      this.failure = new LockLostError(this.lease.key, "its callback has failed", { cause });
       const isOurs = cause instanceof LockLostError && cause.key === this.lease.key;
       if (!isOurs) this.checkHeld({ cause });
       throw cause;
     } finally {
-      if (this.failure) this.live?.update();
       await this.release();
     }
   }
@@ -118,7 +114,7 @@ export class Hold {
   }
 
   private watch(): LiveSignal {
-    const live = new LiveSignal(() => this.loss() ?? this.failure);
+    const live = new LiveSignal(() => this.loss());
     live.update();
     return live;
   }
