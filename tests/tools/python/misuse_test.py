@@ -4,9 +4,11 @@ import asyncio
 import base64
 import concurrent.futures
 import contextlib
+import functools
 import os
 import pickle
 import signal
+import socket
 import threading
 import time
 import unittest
@@ -210,6 +212,38 @@ class Interrupts(unittest.TestCase):
         time.sleep(0)
         # The end of the block could replace an exception.
         self.addCleanup(self.fail, "the block goes on")
+
+    def call_that_fails_after_the_loss(self):
+        """A call into C, so that the interrupt is still pending when its block ends."""
+        near, far = socket.socketpair()
+        self.addCleanup(near.close)
+
+        def lose():
+            with far:
+                far.recv(1)
+                self.cluster.lose("k")
+
+        threading.Thread(target=lose, daemon=True).start()
+        return functools.partial(near.sendall, bytes(1 << 24))
+
+    def test_an_interrupt_at_the_end_of_a_block_harms_no_later_block(self):
+        with self.assertRaises(cachalot.LockLost), self.lock() as held:
+            self.call_that_fails_after_the_loss()()
+        with self.cluster.lock("later"):
+            self.assertEqual(held.remaining, 0)
+
+    def test_an_interrupt_at_the_end_of_an_inner_block_releases_its_lock(self):
+        with self.assertRaises(cachalot.LockLost), self.lock(), self.cluster.lock("row") as row:
+            self.call_that_fails_after_the_loss()()
+        self.assertEqual(row.remaining, 0)
+        self.cluster.lock("row", wait=0).release()
+
+    def test_a_block_that_catches_the_interrupt_keeps_its_inner_lock(self):
+        with self.assertRaises(cachalot.LockLost), self.lock(), self.cluster.lock("row") as row:
+            self.assertRaises(cachalot.LockLost, self.lose)
+            self.assertTrue(hasattr(row, "__exit__"))
+            left = row.remaining
+        self.assertGreater(left, 0)
 
     def test_a_block_behind_context_managers_is_interrupted(self):
         managed = contextlib.contextmanager(self.hold)

@@ -29,7 +29,7 @@ import threading
 from types import TracebackType
 from typing import TYPE_CHECKING, Callable, Iterable, Optional, Sequence, Type, Union
 
-from cachalot import _arguments, _library, _native, _process, _watch
+from cachalot import _arguments, _exit, _library, _native, _process, _watch
 from cachalot._arguments import Address, Duration, Path, Text
 from cachalot._call import PAUSE_MAX, SIGNALS_EVERY_MS, Attempt, Grant, Grantor, Request
 from cachalot._client import AsyncClient, Client, connect
@@ -265,6 +265,7 @@ class Lock:
         self._written: dict[int, bytes] = {}
         # Emptied by the block, in one step.
         self._entries = [True]
+        self._exit_guard: object = None
         self._is_released = False
 
     def __del__(self) -> None:
@@ -299,6 +300,7 @@ class Lock:
             raise LockLost(self._loss_reason()) from None
         return self
 
+    @_exit.guarded
     def __exit__(
         self,
         kind: Optional[Type[BaseException]],
@@ -311,6 +313,7 @@ class Lock:
                 sys.modules["gevent"].get_hub().threadpool.apply(self._release_after_block)
             else:
                 self._release_after_block()
+            self._exit_guard = None
         finally:
             _watch.remind_of_loss()
         if loss is not None:
@@ -362,6 +365,13 @@ class Lock:
             error.args = (reason,)
         is_ours = self._watch.take_back_cancellation() and not isinstance(error, Exception)
         return LockLost(reason) if error is None or is_ours else None
+
+    def _finish_exit(self, guard: object) -> None:
+        """Does the work of an __exit__() that LockLost has interrupted."""
+        if not self._entries and _watch.is_interrupted():
+            with contextlib.suppress(Error):
+                self._end_block(LockLost())
+                self._release_after_block()
 
     def _release_after_block(self) -> None:
         try:

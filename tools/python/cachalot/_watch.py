@@ -103,9 +103,14 @@ def _raise_in(thread: int, error: Optional[Type[BaseException]]) -> None:
     )
 
 
+def is_interrupted() -> bool:
+    """Whether this thread is within a block that a loss has interrupted."""
+    return any(watch.is_lost and watch.interrupts_this_thread for watch in _blocks.open)
+
+
 def remind_of_loss() -> None:
     """Raises again the loss of an outer lock, which the end of a block may have swallowed."""
-    if any(watch.is_lost and watch.interrupts_this_thread for watch in _blocks.open):
+    if is_interrupted():
         _raise_in(threading.get_ident(), LockLost)
 
 
