@@ -68,6 +68,31 @@ final class FencedLockTest {
   }
 
   @Test
+  void aDeadlockBetweenThreadsOfOneClientIsDetected() throws Exception {
+    lock.lock();
+    HeldLock right = client.acquire("right");
+    Task<Boolean> waiter = Task.start(() -> {
+      FencedLock inner = client.lock("k", LockOptions.defaults().holding(right));
+      inner.lock();
+      return inner.isHeldByCurrentThread();
+    });
+    Task.awaitWaiters(client, "k", 1);
+    FencedLock closing = client.lock("right", LockOptions.defaults().holding(lock.held()));
+    assertEquals(Reason.DEADLOCK,
+        assertThrows(CachalotException.class, closing::lockInterruptibly).reason());
+    lock.unlock();
+    assertTrue(waiter.result());
+    assertFalse(lock.tryLock());
+  }
+
+  @Test
+  void holdingItsGrantDoesNotAdmitASecondThread() throws Exception {
+    lock.lock();
+    FencedLock view = client.lock("k", LockOptions.defaults().holding(lock.held()));
+    assertFalse(Task.start(() -> view.tryLock()).result());
+  }
+
+  @Test
   void afterALossEachUnlockThrowsAndTheLockCanBeUsedAgain() {
     lock.lock();
     lock.lock();

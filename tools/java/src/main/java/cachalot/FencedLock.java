@@ -11,7 +11,8 @@ import java.util.concurrent.locks.Lock;
 
 /**
  * A distributed lock as a reentrant {@link Lock} that belongs to a thread. The threads of one
- * client queue locally, so a key costs one pending acquire.
+ * client queue locally, so a key costs one pending acquire. A thread that is {@link
+ * LockOptions#holding holding} other keys waits in the cluster, which detects deadlocks.
  *
  * <p>After a loss, other threads can take the key without an unlock. The holder is told once for
  * each time that it has locked: {@link #isHeldByCurrentThread} returns false, or locking or
@@ -124,7 +125,7 @@ public final class FencedLock implements Lock {
     turn.outer = lost;
     Runnable leave = () -> client.queues.leave(key, turn);
     try {
-      client.queues.join(key, turn);
+      client.queues.join(key, turn, bypassesQueue());
       if (lost != null) {
         giveUp(lost);
       }
@@ -141,6 +142,15 @@ public final class FencedLock implements Lock {
     turn.unreported = 1;
     turn.held.onLoss(leave);
     return true;
+  }
+
+  /**
+   * The cluster detects a deadlock only among the waits that it sees. But a request that names a
+   * grant of this key must queue, because the cluster would admit it beside that grant's thread.
+   */
+  private boolean bypassesQueue() {
+    return !options.heldLocks().isEmpty()
+        && options.heldLocks().stream().noneMatch(held -> held.key().equals(key));
   }
 
   /** A revoked grant would keep its own thread waiting. Earlier losses are merged into this one. */

@@ -5,11 +5,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.WeakHashMap;
 
-/** The threads of one client that want each key. Only the first asks the cluster. */
+/** The threads of one client that want each key. Only the first of a queue asks the cluster. */
 final class LocalQueues {
   /** One thread's place, and then its grant. Only that thread uses the grant and the counts. */
   static final class Turn {
-    /** True when the thread is the first; false if the client is closed before. */
+    /** True when the thread may ask the cluster; false if the client is closed before. */
     final Result<Boolean> begun = new Result<>();
     HeldLock held;
     long holds;
@@ -33,9 +33,16 @@ final class LocalQueues {
     return owned.getOrDefault(Thread.currentThread(), Map.of()).get(key);
   }
 
-  /** The calling thread must {@link #end} the turn, even if this throws. */
-  synchronized void join(String key, Turn turn) {
+  /**
+   * A turn that bypasses the queue begins at once. The calling thread must {@link #end} the turn,
+   * even if this throws.
+   */
+  synchronized void join(String key, Turn turn, boolean bypassesQueue) {
     owned.computeIfAbsent(Thread.currentThread(), any -> new HashMap<>()).put(key, turn);
+    if (bypassesQueue) {
+      turn.begun.complete(!isClosed);
+      return;
+    }
     Turn first = firsts.getOrDefault(key, turn);
     turn.next = first;
     turn.previous = first == turn ? turn : first.previous;
