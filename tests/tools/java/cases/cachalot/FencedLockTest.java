@@ -58,6 +58,7 @@ final class FencedLockTest {
         return token;
       }).parked());
     }
+    Task.awaitWaiters(client, "k", 1);
     assertEquals(1, client.get("k").waiters());
     first.release();
     long last = first.token();
