@@ -238,6 +238,12 @@ class Interrupts(unittest.TestCase):
         self.assertEqual(row.remaining, 0)
         self.cluster.lock("row", wait=0).release()
 
+    def test_an_interrupt_at_the_end_of_a_wrapper_harms_no_later_block(self):
+        with self.assertRaises(cachalot.LockLost), Wrapper(self.lock()):
+            self.call_that_fails_after_the_loss()()
+        with self.cluster.lock("later"):
+            pass
+
     def test_a_block_that_catches_the_interrupt_keeps_its_inner_lock(self):
         with self.assertRaises(cachalot.LockLost), self.lock(), self.cluster.lock("row") as row:
             self.assertRaises(cachalot.LockLost, self.lose)

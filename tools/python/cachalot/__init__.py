@@ -272,6 +272,8 @@ class Lock:
         # An interrupt may have ended __init__(), and then the call.
         if getattr(self, "_is_released", True):
             return
+        if self._watch is not None:
+            self._watch.on_lock_dropped()
         if self._member._is_open and self.remaining > 0:
             _library.logger.warning(
                 "the lock %r is released because its Lock object was dropped; "

@@ -193,6 +193,14 @@ class Watch:
             with contextlib.suppress(RuntimeError):  # The event loop is closed.
                 wake_task()
 
+    def on_lock_dropped(self) -> None:
+        """Forgets a block whose interrupt has skipped the __exit__() of a wrapper."""
+        # The garbage collector may call this while its thread has the mutex.
+        if self._has_raised:
+            self._life = lambda: None
+            with contextlib.suppress(ValueError):
+                self._neighbors.remove(self)
+
     def begin(self, remaining: Callable[[], float]) -> None:
         task = current_task()
         if task is not None:
