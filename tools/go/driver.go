@@ -279,7 +279,7 @@ func (d *driver) call(ctx context.Context, prepare func(onDone holder.Handler) *
 	})
 	return d.await(ctx, replies, func() {
 		if call != nil {
-			d.holder.Calls.GiveUp(call)
+			d.holder.Calls.Abandon(call)
 		}
 	})
 }

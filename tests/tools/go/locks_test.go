@@ -85,7 +85,9 @@ func TestAWaitEnds(t *testing.T) {
 		cancelled, closed := acquireLater(ctx, client, "job", time.Minute), acquireLater(bounded(t), client, "job", time.Minute)
 		c.agents[0].awaitWaiters(t, "job", 2)
 		cancel()
-		expectError(t, receive(t, cancelled).err, context.Canceled, cachalot.ErrUnknown)
+		err = receive(t, cancelled).err
+		expectError(t, err, context.Canceled, cachalot.ErrUnknown)
+		expect(t, err.Error(), `cachalot: acquire "job": context canceled (it may have taken effect)`)
 		c.agents[0].awaitWaiters(t, "job", 1)
 		must(t, client.Close())
 		expectError(t, receive(t, closed).err, cachalot.ErrClosed)

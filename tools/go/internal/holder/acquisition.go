@@ -48,7 +48,7 @@ func (h *Holder) Acquire(a *Acquisition) {
 
 // Abandon withdraws the request, or releases its lock.
 func (a *Acquisition) Abandon() {
-	a.holder.Calls.GiveUp(a.call)
+	a.holder.Calls.Abandon(a.call)
 	a.finish(wire.Unknown("the agent has not confirmed the grant"))
 	if a.Lease != nil {
 		a.holder.Release(a.Lease, "", a.redemption.waitFor())

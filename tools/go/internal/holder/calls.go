@@ -107,6 +107,16 @@ func (c *Calls) Finish(call *Call, reply *wire.Reply) {
 // GiveUp ends a call with the reason why it has no answer yet.
 func (c *Calls) GiveUp(call *Call) { c.Finish(call, c.Explain(call)) }
 
+// Abandon ends a call at its caller's wish. A wait at a working agent is not
+// overdue, so its reply names no problem.
+func (c *Calls) Abandon(call *Call) {
+	if call.Waits && call.refusal == nil && c.chooser.problem() == "" {
+		c.Finish(call, wire.Failure(0, "unavailable", ""))
+		return
+	}
+	c.GiveUp(call)
+}
+
 // Explain says why a call has no answer yet.
 func (c *Calls) Explain(call *Call) *wire.Reply {
 	problem := c.chooser.problem()
