@@ -1,5 +1,8 @@
 #include "io/api/work_scope.h"
 
+#include <cstdlib>
+#include <mutex>
+#include <set>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
@@ -15,15 +18,40 @@ absl::Status MemberIsEnding() {
       "this member has left, or is leaving: create a new one");
 }
 
-// exit() unwinds no stack, but destroys the calling thread's own variables.
-struct DeferredEnds {
-  ~DeferredEnds() {
+// exit() unwinds no stack, so a handler completes the ends that the exiting
+// thread has deferred. The one instance is never destroyed.
+class DeferredEnds {
+ public:
+  static DeferredEnds& Get() {
+    static auto* const ends = new DeferredEnds();
+    return *ends;
+  }
+
+  void Add(const std::shared_ptr<LockService>& service) {
+    if (fork_guard_.IsForked()) return;
+    const std::lock_guard lock(mutex_);
+    std::erase_if(services_, [](const auto& each) { return each.expired(); });
+    services_.insert(service);
+  }
+
+ private:
+  DeferredEnds() {
+    static_cast<void>(std::atexit([] { Get().Complete(); }));
+  }
+
+  void Complete() {
+    if (fork_guard_.IsForked()) return;
+    std::unique_lock lock(mutex_);
+    const auto services = services_;
+    lock.unlock();
     for (const std::weak_ptr<LockService>& each : services) {
       if (const auto service = each.lock()) WorkScope::AbandonAll(*service);
     }
   }
 
-  std::vector<std::weak_ptr<LockService>> services;
+  const ForkGuard fork_guard_;
+  std::mutex mutex_;
+  std::set<std::weak_ptr<LockService>, std::owner_less<>> services_;
 };
 
 }  // namespace
@@ -88,11 +116,7 @@ WorkScope* WorkScope::Outermost(LockService& service) {
 
 void WorkScope::Defer(std::shared_future<absl::Status> end) {
   ends_.push_back(std::move(end));
-  thread_local DeferredEnds deferred;
-  std::erase_if(deferred.services, [this](const auto& service) {
-    return service.expired() || service.lock() == service_;
-  });
-  deferred.services.push_back(service_);
+  DeferredEnds::Get().Add(service_);
 }
 
 void WorkScope::NoteAssignment(const HeldLock& handle, const HeldLock& lock) {
