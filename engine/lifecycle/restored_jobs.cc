@@ -15,7 +15,7 @@ bool ParseJobRecord(absl::string_view value, absl::Time* tick) {
 
 std::string WithoutTrigger(absl::string_view value) {
   JobStatus status = JobStatus::Parse(value);
-  if (!status.triggered_at.has_value()) return std::string(value);
+  if (!status.triggered_at.has_value()) return {value.data(), value.size()};
   status.triggered_at.reset();
   return status.ToString();
 }
