@@ -43,7 +43,8 @@ check("an error of the callback passes through, after the release", async (a) =>
 });
 
 check("a callback that throws leaves its signal usable", async (a) => {
-  const signal = await a.withLock("late", {}, (lock) => Promise.reject(lock.signal)).catch((e) => e);
+  const signal = await a.withLock("late", {}, (lock) => Promise.reject(lock.signal))
+    .catch((thrown) => thrown);
   assert.equal(signal.aborted, false);
 });
 
