@@ -60,6 +60,7 @@ JobTenure::JobTenure(const Context& context, const std::string& host,
       plan_(context.job.schedule, context.job.policy.missed,
             grant.values.empty() ? "" : grant.values.front()),
       inherited_record_(plan_.last()),
+      loaded_at_(loaded_at),
       status_(context.job.name, grant.token, host),
       began_(context.now.fast),
       claim_late_at_(began_ - kLateMemory),
@@ -73,7 +74,10 @@ JobTenure::JobTenure(const Context& context, const std::string& host,
 void JobTenure::Reconfigure(const Context& context) {
   const JobOptions& job = context.job;
   plan_.Reconfigure(job.schedule, job.policy.missed, context.now.wall);
+  loaded_at_ = context.now.wall;
   status_.DescribeCommand(job.command);
+  // The run may be long, and a successor continues at the reported tick.
+  if (state_ == State::kRunning) Describe(context);
   if (state_ == State::kConfirming) Enter(State::kIdle);
   // The leftovers that a stop waits for may never end.
   if (state_ == State::kEnding && ending_.is_stop && is_lock_in_use_)
@@ -349,10 +353,23 @@ void JobTenure::OnConfirmed(const Context& context, const Answer& lock) {
   passed_ = plan_.Between(plan_.last(), run_.has_value()
                                             ? run_->tick - absl::Nanoseconds(1)
                                             : restart_);
+  if (!run_.has_value()) ReportRestart(context);
   const std::string former_record = plan_.record();
   plan_.Record(run_.has_value() ? run_->tick : restart_);
   if (!run_.has_value()) status_.MoveRetry(former_record, plan_.record());
   WriteRecord(context);
+}
+
+// No record tells whether such a tick has run, or was in force.
+void JobTenure::ReportRestart(const Context& context) const {
+  const auto& [now, job, port] = context;
+  const absl::Time tick = job.schedule.UpTo(restart_);
+  const bool is_recorded = tick <= plan_.last() && plan_.last() <= restart_;
+  if (is_recorded || tick + job.delay() <= loaded_at_) return;
+  port.Trace(job.name,
+             absl::StrCat(NameRun(tick, 1),
+                          " is skipped unless it has run already: the ticks of "
+                          "a new job or schedule count from its first record"));
 }
 
 void JobTenure::WriteRecord(const Context& context) {

@@ -92,6 +92,7 @@ class JobTenure {
   void DropMissed(const Context& context, const JobDrop& ticks);
   void AbandonClaim(const Context& context);
   void ReportUnstarted(const Context& context);
+  void ReportRestart(const Context& context) const;
   std::optional<JobRun> FindDueRun(const Context& context);
   std::optional<absl::Time> FindRetryTime(const Context& context);
   void OnConfirmed(const Context& context, const Answer& lock);
@@ -109,6 +110,7 @@ class JobTenure {
   JobLease lease_;
   TickPlan plan_;
   absl::Time inherited_record_;
+  absl::Time loaded_at_;
   StatusKeeper status_;
   FastInstant began_;
   bool has_clock_stepped_ = false;

@@ -25,11 +25,12 @@ class JobTenureTest : public JobPortTest {
         TickPlan(Every(every), MissedTicks::kRunAll, "").Record(At(second));
   }
   void SetUp() override { RecordAt(0); }
-  void Begin(double second = 1) {
+  void Begin(double second = 1) { Begin(second, second); }
+  void Begin(double second, double loaded_at) {
     now_ = Clocks(second);
     port_ = {};
     tenure_ = std::make_unique<JobTenure>(context(), "host",
-                                          Granted(kToken, record_), now_.wall);
+                                          Granted(kToken, record_), At(loaded_at));
     Settle();
   }
   // Answers requests, as far as the three switches allow.
@@ -204,6 +205,33 @@ TEST_F(JobTenureTest, EditsReachTheStatusWhileItWaitsAndWhileItRuns) {
   tenure_->Reconfigure(context());
   Settle();
   EXPECT_EQ(stored_.command, 7);
+}
+
+TEST_F(JobTenureTest, AnEditDuringARunLeavesItsNextTickToASuccessor) {
+  Begin(60);
+  job_.schedule = Every(100);
+  tenure_->Reconfigure(context());
+  Settle();
+  EXPECT_EQ(stored_.schedule, "@every 100s");
+  Begin(110, /*loaded_at=*/30);
+  ASSERT_EQ(starts(), 1);
+  EXPECT_EQ(out().starts[0].tick, At(100));
+}
+
+TEST_F(JobTenureTest, LogsATickThatWasDueBeforeItsScheduleWasRecorded) {
+  const auto skips = [&](const std::string& record, int loaded_at) {
+    record_ = record;
+    stored_ = {};
+    Begin(61, loaded_at);
+    EXPECT_EQ(starts(), 0);
+    return testing::Value(Log(), HasSubstr("08:01:00+00:00 is skipped"));
+  };
+  RecordAt(0, 1000);
+  EXPECT_TRUE(skips(record_, -10));
+  EXPECT_TRUE(skips("", 50));
+  EXPECT_FALSE(skips("", 61));
+  job_.policy.spread = absl::Hours(1);
+  EXPECT_TRUE(skips("", 61));
 }
 
 // --- A slow status -----------------------------------------------------------
