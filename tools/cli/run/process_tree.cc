@@ -61,6 +61,14 @@ std::set<pid_t> ProcessTree::GroupsOfChildren(pid_t known) const {
   return groups;
 }
 
+std::set<pid_t> ProcessTree::ListSession() const {
+  std::set<pid_t> processes;
+  for (const ProcEntry& process : Descendants()) {
+    if (getsid(process.pid()) == getsid(0)) processes.insert(process.pid());
+  }
+  return processes;
+}
+
 void ProcessTree::Survey(absl::FunctionRef<bool(size_t)> is_late) {
   rlimit limit = {};
   getrlimit(RLIMIT_NOFILE, &limit);

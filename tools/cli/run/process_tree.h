@@ -40,6 +40,8 @@ class ProcessTree {
   // The other process groups of this session in which this process has a child.
   // `known` is found even without /proc.
   std::set<pid_t> GroupsOfChildren(pid_t known) const;
+  // The processes in this session.
+  std::set<pid_t> ListSession() const;
   // Lists the processes, so that Kill() can stop them at once: while they run,
   // they compete with this process for the processor. `is_late` gets the number
   // found so far, and ends the search by returning true.

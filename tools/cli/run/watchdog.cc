@@ -233,8 +233,10 @@ void Watchdog::End() {
 void Watchdog::Forward(int signal) {
   if (state_->has_only_leftovers) return;
   const std::optional<ProcessId> command = state_->LiveCommand();
+  const bool is_harmless = signal == SIGCONT || signal == SIGWINCH;
+  if (!is_harmless) interrupted_ = job_.ListSession();
   if (command.has_value()) command->SignalGroup(signal);
-  if (signal == SIGCONT || signal == SIGWINCH) return;
+  if (is_harmless) return;
   forwarded_ = signal;
   signalled_.clear();
   if (command.has_value()) signalled_.insert(command->number());
@@ -243,6 +245,10 @@ void Watchdog::Forward(int signal) {
 
 bool Watchdog::FollowInterruption() {
   if (!state_->is_interrupted) return false;
+  // A process that a signal handler has left behind has not got the signal.
+  const auto is_in_session = [](pid_t pid) { return getsid(pid) == getsid(0); };
+  if (!interrupted_.empty() && std::ranges::none_of(interrupted_, is_in_session))
+    return false;
   // A shell's background commands ignore SIGINT, and nohup's ignore SIGHUP.
   if (std::exchange(forwarded_, SIGTERM) != SIGTERM) signalled_.clear();
   const std::set<pid_t> groups = job_.GroupsOfChildren(state_->command);

@@ -155,6 +155,8 @@ class Watchdog {
   bool is_in_danger_ = false;  // UntilDanger() has passed
   int forwarded_ = 0;          // the last signal of Forward()
   std::set<pid_t> signalled_;  // the groups that have got it
+  // The processes at that time. Empty if they are unknown.
+  std::set<pid_t> interrupted_;
   std::optional<BeliefInstant> kill_at_;
   // When `run` stops waiting for the remaining processes.
   std::optional<BeliefInstant> over_at_;
