@@ -138,6 +138,20 @@ class RunsTest(CronTest):
         cron.send_signal(signal.SIGHUP)
         self.assertEqual(cron.wait(PATIENCE_S), 129)
 
+    def test_a_stop_ends_what_a_trap_starts_in_the_background(self):
+        self.program("helper", WAITS)
+        cron = self.cron("@every 100ms", f"trap './helper & exit' TERM; echo >> runs; {WAITS}")
+        self.await_lines("runs")
+        cron.terminate()
+        self.assertEqual(cron.wait(PATIENCE_S), 143)
+
+    def test_a_run_cannot_replace_the_record_of_its_ticks(self):
+        self.cron(NEVER_SOON, f"{PROGRAM} value $CACHALOT_KEY --set 42; echo $? >> runs; "
+                  f"{PROGRAM} run cron/x -- {PROGRAM} value cron/x --set 42; echo $? >> runs")
+        self.trigger()
+        self.assertEqual(self.await_lines("runs", 2), ["2", "0"])
+        self.await_message("use another key")
+
     def test_a_run_that_an_outage_ends_is_not_retried(self):
         self.cron(NEVER_SOON, "echo >> runs; exec sleep 600", "--retries=1", "--ttl=4s")
         self.trigger()

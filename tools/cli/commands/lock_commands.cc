@@ -10,11 +10,14 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/check.h"
+#include "engine/jobs/job_status.h"
+#include "engine/types/backup.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
 #include "engine/types/survival.h"
@@ -131,6 +134,16 @@ absl::StatusOr<Proof> FindProof(const LockArguments& arguments,
       absl::StrCat("only the holder can ", command, " ", Escape(arguments.key),
                    ": pass --token TOKEN, as printed by lock and try, or the "
                    "--owner LABEL with which the lock was acquired"));
+}
+
+// Whether `token` is that of the runner of a scheduled job with the lock `key`.
+bool IsOfRunner(const ClientOptions& options, const std::string& key,
+                FencingToken token) {
+  if (!absl::StartsWith(key, kCronPrefix) || token.IsNone()) return false;
+  const std::optional<LocalReply> reply = AskQuietly(
+      options, ClusterRequest{GetRequest{.key = key + kJobStatusSuffix}});
+  return reply.has_value() && !reply->answer.values.empty() &&
+         JobStatus::Parse(reply->answer.values.front()).token == token;
 }
 
 }  // namespace
@@ -262,11 +275,17 @@ ExitCode SetValue(const ClientOptions& options, const LockArguments& arguments,
   const absl::StatusOr<Proof> proof =
       FindProof(arguments, "set the value of", /*is_for_any_key=*/true);
   if (!proof.ok()) return Fail(kProgram, proof.status());
-  const Asked asked = ActOnLock(
-      options,
+  const std::string doing =
+      absl::StrCat("cannot set the value of ", Escape(arguments.key));
+  if (IsOfRunner(options, arguments.key, proof->token)) {
+    return Refuse(options, doing,
+                  {.outcome = Outcome::kInvalid,
+                   .text = "it records the ticks of a scheduled job, which "
+                           "could then repeat; use another key"});
+  }
+  const Asked asked = ActOnLock(options,
       GrantRequest{arguments.key, proof->token, proof->owner,
-                   GrantRequest::Write{value, stays}},
-      absl::StrCat("cannot set the value of ", Escape(arguments.key)));
+                   GrantRequest::Write{value, stays}}, doing);
   if (!asked.reply.has_value()) return asked.exit_code;
   return Finish(WriteDone(options, "set", arguments, FencingToken()));
 }
