@@ -5,7 +5,10 @@
 #include <sys/types.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <cstddef>
 #include <cstdio>
+#include <filesystem>
 #include <utility>
 
 #include "absl/numeric/int128.h"
@@ -63,7 +66,18 @@ std::string RefusalInWords(absl::string_view doing, const Answer& answer) {
   return words;
 }
 
-// Whether nothing is changed, so that it does not matter if it happened.
+// The agent that an order to end is for: the first of the list. As in the
+// container image, a second socket stands in for one that this user could not
+// have created.
+size_t FindNamedAgent(const Agents& agents) {
+  if (agents.size() == 1 || agents.IsRemote(0) || agents.IsRemote(1)) return 0;
+  const std::filesystem::path socket = agents.name(0);
+  const bool is_barred = access(socket.c_str(), F_OK) != 0 &&
+                         access(socket.parent_path().c_str(), W_OK) != 0 &&
+                         (errno == EACCES || errno == EROFS);
+  return is_barred ? 1 : 0;
+}
+
 // Errors: Unavailable (the request was not sent, or only reads), Unknown (no
 // answer; it may have happened).
 absl::StatusOr<LocalReply> Ask(const ClientOptions& options,
@@ -195,11 +209,14 @@ Asked AskOrRefuse(const ClientOptions& options, RequestBody body,
     return Asked{.exit_code = Refuse(options, doing, answer)};
   };
   const WaitDeadline deadline = WaitDeadline::After(options.timeout);
+  const bool ends_agent = request.is<LeaveRequest, StopRequest>();
+  const Agents agents = AgentsOf(options);
+  const LocalClient::ConnectOptions how = {.timeout = deadline.left(), .is_interrupted = Interrupted};
   const absl::StatusOr<std::unique_ptr<LocalClient>> client =
-      ConnectToAgent(options, deadline);
+      ends_agent ? agents.ConnectTo(FindNamedAgent(agents), how) : agents.Connect(how);
   if (!client.ok()) return refuse(NoAnswer(client.status()));
   FileDescriptor process;
-  if (request.is<LeaveRequest, StopRequest>() && !(*client)->is_remote()) {
+  if (ends_agent && !(*client)->is_remote()) {
     process = FileDescriptor(static_cast<int>(
         syscall(SYS_pidfd_open, (*client)->agent().process, 0)));
   }
