@@ -78,18 +78,27 @@ bool IsOnlyWriter(int file, const std::string& path) {
          opened.st_ino == named.st_ino;
 }
 
+bool IsBeingWritten(const std::string& path) {
+  const FileDescriptor file(
+      open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  return file.is_open() && flock(file.get(), LOCK_SH | LOCK_NB) != 0 &&
+         errno == EWOULDBLOCK;
+}
+
+absl::Status OtherWriter(const std::string& path) {
+  return absl::UnavailableError(absl::StrCat(
+      "cannot write ", Escape(path), ": another process is writing it; try again"));
+}
+
 absl::Status ReplaceFile(
-    const std::string& path, absl::string_view bytes,
+    const std::string& path, const std::string& begun, absl::string_view bytes,
     const std::function<absl::Status()>& before_replacing) {
-  const std::string begun = absl::StrCat(path, ".new");
+  if (absl::Status regular = RequireFile(path); !regular.ok()) return regular;
   const std::string doing = absl::StrCat("cannot write ", Escape(path));
   const FileDescriptor file(
       open(begun.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file.is_open()) return DiskError(doing, errno);
-  if (!IsOnlyWriter(file.get(), begun)) {
-    return absl::UnavailableError(
-        absl::StrCat(doing, ": another process is writing it; try again"));
-  }
+  if (!IsOnlyWriter(file.get(), begun)) return OtherWriter(path);
   absl::Status written = ftruncate(file.get(), 0) == 0
                              ? WriteBytes(file.get(), 0, bytes, doing)
                              : DiskError(doing, errno);
@@ -112,9 +121,15 @@ absl::Status SaveSnapshotFile(
     const std::string& path, absl::string_view cluster_name,
     const Backup& backup,
     const std::function<absl::Status()>& before_replacing) {
-  if (absl::Status file = RequireFile(path); !file.ok()) return file;
-  return ReplaceFile(path, EncodeBackup(cluster_name, backup),
+  // The draft of 0.11.0. Unless it is locked, it may be a file of the user's.
+  if (IsBeingWritten(path + ".new")) return OtherWriter(path);
+  return ReplaceFile(path, path + ".cachalot-draft", EncodeBackup(cluster_name, backup),
                      before_replacing);
+}
+
+absl::Status SaveValueFile(const std::string& path,
+                           absl::string_view cluster_name, const Backup& backup) {
+  return ReplaceFile(path, path + ".new", EncodeBackup(cluster_name, backup), nullptr);
 }
 
 bool MayRestoreInto(const std::string& directory) {
@@ -124,7 +139,7 @@ bool MayRestoreInto(const std::string& directory) {
        !error && file != end; file.increment(error)) {
     const std::string name = file->path().filename().string();
     const absl::string_view stem = absl::StripSuffix(name, ".new");
-    if (stem != "memory" && stem != "values" && stem != "lock") return false;
+    if (stem != "memory" && stem != "values" && stem != "lock" && name != "lost+found") return false;
   }
   return true;
 }

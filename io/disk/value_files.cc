@@ -111,7 +111,7 @@ void ValueFiles::SaveRemovals() {
 
 absl::Status ValueFiles::Write(const std::string& path, const Backup& backup) {
   const absl::Status made = StateDir::MakeDirectory(directory_);
-  return made.ok() ? SaveSnapshotFile(path, cluster_name_, backup) : made;
+  return made.ok() ? SaveValueFile(path, cluster_name_, backup) : made;
 }
 
 // The name follows from the values, so that a repetition adds no file, and

@@ -118,6 +118,28 @@ class StoredValuesTest(RunbookTest):
         restored = run(PROGRAM, "snapshot", "restore", self.backup, self.folder / "new")
         self.assertIn("no values", restored.stderr)
 
+    def test_a_backup_leaves_a_file_with_a_similar_name(self):
+        agent = self.start_with_value("n1")
+        other = self.backup.with_name(f"{self.backup.name}.new")
+        self.succeed(agent, "snapshot", "save", other)
+        self.save(agent)
+        self.assertEqual(values_in(other), {"kept": "n1"})
+
+    def test_a_backup_can_be_restored_into_a_new_file_system(self):
+        self.save(self.start_with_value("n1"))
+        (self.folder / "volume" / "lost+found").mkdir(parents=True)
+        result = run(PROGRAM, "snapshot", "restore", self.backup, self.folder / "volume")
+        self.assertEqual(result.returncode, 0, result.stderr)
+
+    def test_an_order_to_end_reaches_only_the_first_agent_of_a_list(self):
+        agent = self.start_with_value("n1")
+        gone = self.folder / "gone.sock"
+        for order in ("leave", "stop"):
+            result = run(PROGRAM, order, "--force", "--agent", f"{gone},{agent.socket}")
+            self.assertIn("gone.sock", result.stderr)
+        result = run(PROGRAM, "stop", "--force", "--agent", f"{agent.socket},{gone}")
+        self.assertEqual(result.returncode, 0, result.stderr)
+
     def test_only_an_administrator_holds_an_upgrade(self):
         rules = self.folder / "rules"
         rules.write_text("user:* administer *\nuser:* acquire probe\n")
