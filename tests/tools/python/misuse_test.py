@@ -5,6 +5,8 @@ import base64
 import concurrent.futures
 import contextlib
 import functools
+import io
+import logging
 import os
 import pickle
 import signal
@@ -12,6 +14,8 @@ import socket
 import threading
 import time
 import unittest
+import unittest.mock
+import weakref
 
 import cachalot
 import cachalot.testing
@@ -250,6 +254,59 @@ class Interrupts(unittest.TestCase):
             self.assertTrue(hasattr(row, "__exit__"))
             left = row.remaining
         self.assertGreater(left, 0)
+
+    def test_an_interrupt_that_logging_drops_comes_again(self):
+        handler = logging.StreamHandler(unittest.mock.Mock(write=lambda _: self.lose()))
+        logger, steps = logging.Logger("rows"), []
+        logger.addHandler(handler)
+        with contextlib.redirect_stderr(io.StringIO()), self.assertRaises(cachalot.LockLost):
+            with self.lock():
+                logger.error("row")
+                steps.append("after the loss")
+        self.assertEqual(steps, [])
+        self.assertTrue(in_background(lambda: handler.lock.acquire(False)).result(PATIENCE_S))
+        handler.createLock()
+
+    def test_an_interrupt_that_ends_a_finalizer_comes_again(self):
+        class Row:
+            def __del__(row):
+                self.lose()
+
+        def step():
+            steps.append("after the loss")
+
+        steps = []
+        for drop in Row, lambda: weakref.finalize(set(), self.lose):
+            with contextlib.redirect_stderr(io.StringIO()), self.assertRaises(cachalot.LockLost):
+                with self.lock():
+                    drop()
+                    step()
+        self.assertEqual(steps, [])
+
+    def test_an_interrupt_that_the_program_catches_comes_once(self):
+        def dropped():
+            try:
+                self.lose()
+            except Exception:
+                logging.Logger("rows", logging.CRITICAL).exception("lost")
+
+        def returned():
+            try:
+                self.lose()
+            except cachalot.LockLost as error:
+                return error
+
+        def suppressed():
+            with contextlib.suppress(cachalot.LockLost):
+                self.lose()
+
+        cleaned = []
+        for catch in dropped, returned, suppressed:
+            with self.assertRaises(cachalot.LockLost), self.lock():
+                catch()
+                time.sleep(0)
+                cleaned.append(catch)
+        self.assertEqual(cleaned, [dropped, returned, suppressed])
 
     def test_a_block_behind_context_managers_is_interrupted(self):
         managed = contextlib.contextmanager(self.hold)

@@ -11,7 +11,7 @@ import weakref
 from types import FrameType
 from typing import Any, Callable, Optional, Type
 
-from cachalot import _pools, _unpatched
+from cachalot import _pools, _swallowed, _unpatched
 from cachalot._errors import Error, LockLost
 from cachalot._library import LOST, logger
 
@@ -112,6 +112,18 @@ def remind_of_loss() -> None:
     """Raises again the loss of an outer lock, which the end of a block may have swallowed."""
     if is_interrupted():
         _raise_in(threading.get_ident(), LockLost)
+
+
+def _on_loss_dropped(error: LockLost) -> None:
+    # Only an interrupt has no message, until the end of its block gives it one.
+    if error.args or sys.is_finalizing():
+        return
+    if is_interrupted() and _swallowed.is_swallowed(error):
+        _swallowed.raise_in_program(is_interrupted)
+
+
+# The interpreter creates an interrupt from its class, so only the class can follow it.
+setattr(LockLost, "__del__", _on_loss_dropped)
 
 
 def end_interrupts() -> None:
