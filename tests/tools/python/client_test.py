@@ -228,6 +228,19 @@ class Locks(ClientTest):
             await_waiters(self.cluster, self.key, 0)
         self.assertRaisesRegex(cachalot.Error, "closed", other.get, self.key)
 
+    def test_the_end_of_a_client_does_not_interrupt_the_consumer_of_a_generator(self):
+        def hold():
+            with other.lock(self.key, HOUR, raise_on_loss=True) as held:
+                yield held
+
+        with cachalot.connect(self.agent.socket) as other:
+            steps = hold()
+            held = next(steps)
+        self.assertEqual(held.remaining, 0)
+        self.assertRaises(cachalot.AlreadyHeld, self.cluster.lock, self.key, wait=0)
+        self.assertRaises(cachalot.LockLost, next, steps)
+        self.cluster.lock(self.key, wait=PATIENCE_S).release()
+
     def test_a_close_releases_a_lock_only_after_its_block(self):
         other = cachalot.connect(self.agent.socket)
         entered, told, stopped = (threading.Event() for _ in range(3))

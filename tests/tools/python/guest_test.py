@@ -106,6 +106,19 @@ class GuestTest(unittest.TestCase):
         )
         self.assertEqual(self.agent.run("try", "k").returncode, 1)
 
+    def test_the_close_of_a_member_does_not_interrupt_its_caller(self):
+        self.run_program(
+            """
+            member = join()
+            with member.lock("k", 600, raise_on_loss=True) as held:
+                member.close()
+                words = [os.environ["CACHALOT_PROGRAM"], "try", "k"]
+                print(held.remaining, subprocess.run(words, capture_output=True).returncode)
+                sys.exit(0)
+            """,
+            "0 1\n",
+        )
+
     def test_a_member_leaves_only_after_the_block_of_another_thread(self):
         self.run_program(
             """

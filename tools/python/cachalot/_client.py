@@ -169,6 +169,12 @@ class Client(Locker):
         return self
 
     def __exit__(self, *error: object) -> None:
+        # A block that this thread still has open is suspended, as in a generator, so an interrupt
+        # would hit the code after the `with`. The block keeps its lock, and raises at its end.
+        if (driver := self._begin_close()) is not None:
+            for watch in driver.watches.copy().values():
+                if watch.interrupts_this_thread:
+                    watch.leave_thread()
         self.close()
 
     async def __aenter__(self) -> AsyncClient:

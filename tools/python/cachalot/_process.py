@@ -110,12 +110,12 @@ class Life:
         return False
 
     def _tell(self, blocks: Iterable[Block]) -> None:
-        watches = []
+        """The caller knows of the end, so its own thread is not interrupted."""
         for block in blocks:
             self.is_ending = True
-            if block.watch is not None and not block.watch.is_lost:
-                watches.append(block.watch)
-        _watch.tell_of_loss(watches)
+            watch = block.watch
+            if watch is not None and not watch.is_lost and not watch.interrupts_this_thread:
+                watch.on_loss()
 
     def end_at_exit(self) -> None:
         # A daemon thread works on until the process ends, so its lock must not pass on yet.
