@@ -50,6 +50,13 @@ absl::Duration ValidityLimit(const NodeOptions& options) {
   return limit < limits::ValidityMax() ? limit : absl::ZeroDuration();
 }
 
+// Whether only a restored backup says that its cluster is lost. That is no
+// evidence: the cluster may be about to resume with later values (B9).
+bool IsLossAssumed(const Memory& memory) {
+  const bool is_declared = memory.FindPast(memory.cluster) != nullptr;
+  return memory.is_lost && memory.votes.ids.empty() && !is_declared;
+}
+
 }  // namespace
 
 // This node knows that nobody holds a lock in a cluster of this name that it
@@ -192,7 +199,8 @@ void Bootstrap::IntroduceSeeker(NodeCore& core, const Metadata& metadata) {
     introduction.sought = metadata.memory().cluster;
     introduction.votes = metadata.memory().votes;
   } else {
-    introduction.ended = metadata.memory().cluster;
+    if (!IsLossAssumed(metadata.memory()))
+      introduction.ended = metadata.memory().cluster;
     introduction.is_lost = metadata.memory().is_lost;
     // Others may look for one of these. Who does, and asks, is answered.
     const std::vector<PastCluster>& past = metadata.memory().past;

@@ -6,7 +6,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/container/btree_set.h"
 #include "absl/time/time.h"
-#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {
@@ -49,7 +48,6 @@ Recovery LossRecovery::FindRecovery(const NodeCore& core,
 
 std::optional<PushPull> LossRecovery::AskForFormerVotes(
     NodeCore& core, const Metadata& metadata, const QuorumMonitor& monitor) {
-  if (!core.leader().IsNone()) seeking_founders_.clear();
   // It was reported in an earlier step. One without a vote may not know who
   // votes, but that nobody leads.
   const std::optional<SlowInstant> lost = monitor.majority().lost_since();
@@ -101,27 +99,6 @@ std::optional<PushPull> LossRecovery::AnswerMember(const NodeCore& core,
   return metadata.AnswerVotes(core, monitor, question);
 }
 
-// A founder with a backup cannot bootstrap without the other founders, and one
-// that is missing may yet return with its log and complete the quorum (B9).
-bool LossRecovery::IsPrematureRestore(const NodeCore& core, NodeId from,
-                                      const PushPull& list) {
-  const MemberFact* const seeker = list.Find(from);
-  if (seeker != nullptr && absl::c_linear_search(list.founders, seeker->name)) {
-    if (seeking_founders_.size() > limits::kVotersMax)
-      seeking_founders_.clear();
-    seeking_founders_.insert(seeker->name);
-  }
-  const auto is_present = [&](const std::string& name) {
-    return name == core.options.name || seeking_founders_.contains(name) ||
-           absl::c_any_of(core.membership.others(), [&](const auto& other) {
-             return other.second.name == name &&
-                    other.second.state == MemberState::kAlive;
-           });
-  };
-  return list.offered == LogEnd{.cluster = core.identity.cluster} &&
-         !absl::c_all_of(list.founders, is_present);
-}
-
 LossRecovery::Loss LossRecovery::WeighVotes(const NodeCore& core,
                                             const Metadata& metadata,
                                             const QuorumMonitor& monitor,
@@ -134,9 +111,7 @@ LossRecovery::Loss LossRecovery::WeighVotes(const NodeCore& core,
   const bool has_no_leader = monitor.majority().is_watching()
                                  ? monitor.majority().lost_since().has_value()
                                  : !monitor.MayBeLed(core);
-  const bool is_premature = IsPrematureRestore(core, from, list);
-  const bool has_ended =
-      list.ended == core.identity.cluster && has_no_leader && !is_premature;
+  const bool has_ended = list.ended == core.identity.cluster && has_no_leader;
   // Not by what it remembers of its votes: if it came back and has none, others
   // vote by now.
   const bool is_hopeless =

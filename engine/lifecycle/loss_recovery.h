@@ -3,9 +3,7 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 
-#include "absl/container/btree_set.h"
 #include "engine/birth/survivors.h"
 #include "engine/core/node_core.h"
 #include "engine/core/quorum_monitor.h"
@@ -69,17 +67,12 @@ class LossRecovery {
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
-  bool IsPrematureRestore(const NodeCore& core, NodeId from,
-                          const PushPull& list);
-
   // Decides nothing unless people allow founders to replace a lost cluster.
   Survivors survivors_;
   // As a member that has lost its majority: when others are next asked whether
   // they have voted before, and who was asked last.
   SlowInstant next_votes_asked_;
   NodeId votes_asked_of_;
-  // Founders without a cluster, of whom it has heard since its last leader.
-  absl::btree_set<std::string> seeking_founders_;
 };
 
 }  // namespace cachalot

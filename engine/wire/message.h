@@ -114,7 +114,7 @@ struct PushPull {
   // Of a sender without a cluster: this one is over, since the sender left it
   // last, or has heard so.
   ClusterId ended;
-  // With `ended`: it was not left but lost, and may have holders yet.
+  // The sender's last cluster was not left but lost, and may have holders yet.
   bool is_lost = false;
   // Of a sender without a cluster: the one that it looks for, or one in which
   // it has voted before, and what it knows of the votes there. It never votes

@@ -407,6 +407,7 @@ mutants(
         },
         "//tests/engine/node:salvage_test": {
             "//engine/locks:restore_progress.cc": ["salvage_enters_an_open_table"],
+            "//engine/lifecycle:bootstrap.cc": ["backup_proves_a_loss"],
             "//engine/lifecycle:salvage.cc": ["older_values_stay_pending"],
             "//engine/lifecycle:value_restore.cc": [
                 "stale_founder_restores_first",

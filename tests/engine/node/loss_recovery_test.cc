@@ -41,24 +41,6 @@ TEST_F(LossRecoveryTest, BelievesAnEndOnlyWithoutALeader) {
   EXPECT_EQ(weigh(), LossRecovery::Loss::kNotKnown);
 }
 
-TEST_F(LossRecoveryTest, BelievesABackupOnlyWhenNoFounderCanReturn) {
-  Join();
-  metadata_.mutable_memory().GoTo(kCluster);
-  const auto gives_up = [this](int from, ClusterId restored) {
-    return recovery_.WeighVotes(
-               core_, metadata_, monitor_, bootstrap_, Id(from),
-               {.founders = {"n1", "n2", "n3", "n4"},
-                .ended = restored,
-                .offered = {restored},
-                .members = {Fact(from)}}) == LossRecovery::Loss::kEnded;
-  };
-  EXPECT_FALSE(gives_up(2, kCluster));
-  Meet({3});
-  EXPECT_FALSE(gives_up(2, kCluster));
-  EXPECT_FALSE(gives_up(4, ClusterId()));
-  EXPECT_TRUE(gives_up(2, kCluster));
-}
-
 TEST_F(LossRecoveryTest, AsksLiveMembersInTurnAndFoundersEachTime) {
   const auto ask = [this] {
     recovery_.AskForFormerVotes(core_, metadata_, monitor_);

@@ -98,6 +98,24 @@ TEST_F(SalvageTest, AVoterWaitsForItsQuorumBesideANewcomerUntilItIsRecovered) {
   EXPECT_EQ(ValueOf(4, "k"), "ours");
 }
 
+TEST_F(SalvageTest, ABackupOnOneMachineDoesNotEndAClusterThatCanResume) {
+  for (const bool is_declared : {false, true}) {
+    cluster_ = TestCluster();
+    StartMembers(3);
+    Store(1, "k", "new");
+    const ClusterId own = ClusterOf(1);
+    Lose({1, 2, 3});
+    Memory restored = {.cluster = own, .is_lost = true};
+    if (is_declared) restored.DeclareLost();
+    StartWith(3, {.memory = restored});
+    Restart(1);
+    cluster_.Run(absl::Minutes(1));
+    Restart(2);
+    EXPECT_EQ(ValueOf(1, "k"), "new");
+    EXPECT_EQ(ClusterOf(1) != own, is_declared);
+  }
+}
+
 class StaleSurvivorTest : public SalvageTest {
  protected:
   // Of five founders, 1 and 2 survive. `stale` has missed the last write.
