@@ -71,6 +71,18 @@ bool RepeatsRestore(const NodeCore& core, const Backup& backup,
          IsRestoreOver(core.table(), backup, source);
 }
 
+// The clusters that had ended before that of `log` began.
+std::vector<Predecessor> FindClustersBefore(const LogEnd& log,
+                                            const Memory& memory) {
+  std::vector<Predecessor> clusters;
+  if (log.cluster.IsNone() || log.cluster != memory.cluster) return clusters;
+  for (const PastCluster& past : memory.past) {
+    if (past.cluster != log.cluster && (past.is_lost || past.is_over))
+      clusters.push_back({past.cluster});
+  }
+  return clusters;
+}
+
 RestoreValues PartOf(const NodeCore& core, const Backup& backup,
                      uint64_t source, uint32_t first) {
   const absl::Time now =
@@ -135,15 +147,21 @@ bool ValueRestore::ExpectsValues(const NodeCore& core) const {
   return Offers(core) || has_heard_offer_;
 }
 
-void ValueRestore::HearOffer(const NodeCore& core, const LogEnd& offered) {
+void ValueRestore::HearOffer(const NodeCore& core, const PushPull& list) {
   if (core.phase != Phase::kSeeking) return;
-  has_heard_offer_ |= !offered.cluster.IsNone();
+  has_heard_offer_ |= !list.offered.cluster.IsNone();
   if (!has_values()) return;
   const Backup& pending = *salvage_.pending;
   const bool is_chosen =
       core.options.force_bootstrap ||
       (pending.use == Backup::Use::kOrdered && !core.MayRecover());
-  if (!is_chosen && offered.Supersedes(pending.log_end()))
+  const bool is_of_successor =
+      absl::c_any_of(list.predecessors, [&](const Predecessor& before) {
+        return before.cluster == pending.memory.cluster;
+      });
+  const bool is_later = list.offered.Supersedes(pending.log_end()) ||
+                        (is_of_successor && !IsOrderedRestore(pending));
+  if (!is_chosen && is_later)
     is_superseded_ = true;
 }
 
@@ -182,6 +200,7 @@ void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
   core.offered = core.phase == Phase::kSeeking && Offers(core)
                      ? salvage_.pending->log_end()
                      : LogEnd();
+  core.before_offered = FindClustersBefore(core.offered, metadata.memory());
   if (core.table().restore().source != 0 || core.client.has_session())
     has_heard_offer_ = false;
   if (!has_values()) return;

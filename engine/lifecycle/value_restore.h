@@ -10,6 +10,7 @@
 #include "engine/lifecycle/salvage.h"
 #include "engine/requests/request_router.h"
 #include "engine/types/backup.h"
+#include "engine/wire/message.h"
 
 namespace cachalot {
 
@@ -27,9 +28,9 @@ class ValueRestore {
   // To be called before the node gives up its log. A log in memory counts only
   // with kOrdered.
   void KeepOwnValues(NodeCore& core, Metadata& metadata, Backup::Use use);
-  // Another process will offer the values of that log. Not to be called at a
+  // Another process may offer the values of a log. Not to be called at a
   // node that an operator has told to recover.
-  void HearOffer(const NodeCore& core, const LogEnd& offered);
+  void HearOffer(const NodeCore& core, const PushPull& list);
   // To be called after each step: sends the next part when it is due.
   void Fire(NodeCore& core, Metadata& metadata, RequestRouter& router);
   // Adds to an order to save what no earlier order has carried.

@@ -134,6 +134,7 @@ struct PushPull {
   bool has_opened = false;
   // To a member of another cluster: ClusterUse::Stake::kProtected.
   bool is_protected = false;
+  // Of the sender's cluster, or else of the cluster of `offered`.
   std::vector<Predecessor> predecessors;  // at most Memory::kPastMax
   // Of a sender without a cluster: the log whose values it offers to the next.
   LogEnd offered;

@@ -410,6 +410,7 @@ mutants(
             "//engine/lifecycle:bootstrap.cc": ["backup_proves_a_loss"],
             "//engine/lifecycle:salvage.cc": ["older_values_stay_pending"],
             "//engine/lifecycle:value_restore.cc": [
+                "lost_cluster_restores_first",
                 "stale_founder_restores_first",
                 "values_kept_only_in_memory",
             ],

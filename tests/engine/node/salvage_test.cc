@@ -159,6 +159,30 @@ TEST_F(StaleSurvivorTest, AForcedBootstrapWithoutValuesKeepsOthersOut) {
   EXPECT_THAT(OrphansOf(1), IsEmpty());
 }
 
+TEST_F(SalvageTest, FoundersPreferTheValuesOfALaterCluster) {
+  for (const int stale : {2, 3}) {
+    const int current = 5 - stale;
+    cluster_ = TestCluster();
+    for (int node = 1; node <= 3; ++node) {
+      edits_[node] = [](NodeOptions& options) {
+        options.is_own_seed = false;
+        options.founders = {"n1", "n2", "n3"};
+      };
+    }
+    StartMembers(3);
+    Store(1, "k", "old");
+    Lose({2, 3});
+    cluster_.Deliver(1, RecoveryOrdered());
+    Restart(current);
+    Store(1, "k", "new");
+    Lose({1});
+    Restart(stale);
+    StartWith(1, {.memory = *cluster_.FindMemory(1)});
+    cluster_.Run(absl::Minutes(3));
+    EXPECT_EQ(ValueOf(current, "k"), "new") << stale;
+  }
+}
+
 TEST_F(SalvageTest, ASurvivorCarriesItsValuesIntoTheClusterOfAnEmptyFounder) {
   StartMembers(3);
   Store(1, "k", "ours");
