@@ -129,10 +129,12 @@ absl::Status Coordinator::Convert(HeldLock& lock, TimeSpan ttl,
   if (!absl::c_linear_search(options.holding, lock.token())) {
     options.holding.push_back(lock.token());
   }
+  options.renew |= lock.grant_->keeps_renewal();
   absl::StatusOr<HeldLock> converted =
       Lock(lock.key(), ttl, std::move(options));
   if (!converted.ok()) return converted.status();
   if (lock.grant_->keeps_values()) converted->KeepValues();
+  if (lock.grant_->keeps_renewal()) converted->grant_->KeepRenewal();
   lock = *std::move(converted);
   return absl::OkStatus();
 }

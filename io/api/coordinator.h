@@ -67,6 +67,8 @@ class Coordinator : public AsyncCoordinator {
   // another mode. Nobody comes in between: it asks with `lock` among
   // LockOptions::holding, and releases `lock` once it has the new grant. That
   // has its own token, lease and stop_token(), and only the keys of `options`.
+  // A lock of RunUnderLock() or WorkQueue::Claim() stays renewed. No other
+  // option carries over.
   // Errors: those of Lock(); then `lock` is as it was.
   absl::Status Convert(HeldLock& lock, TimeSpan ttl, LockOptions options);
 

@@ -63,6 +63,7 @@ WorkScope::WorkScope(std::shared_ptr<LockService> service)
 
 WorkScope::WorkScope(const HeldLock& lock) : WorkScope(lock.service_) {
   lock_ = &lock;
+  lock.grant_->KeepRenewal();
   if (!Begin(lock)) status_ = MemberIsEnding();
 }
 

@@ -121,6 +121,9 @@ class Grant {
   // From now on every value that the holder writes stays.
   void KeepValues() { keeps_values_ = true; }
   bool keeps_values() const { return keeps_values_; }
+  // The library, and not the holder, has asked for its renewal.
+  void KeepRenewal() { keeps_renewal_ = true; }
+  bool keeps_renewal() const { return keeps_renewal_; }
 
   void NoteProgress() { has_progress_.store(true, std::memory_order_relaxed); }
   // Whether it may be renewed by itself now. Takes the progress for that.
@@ -180,6 +183,7 @@ class Grant {
 
   std::atomic<bool> has_stop_{false};  // stop_ has state
   std::atomic<bool> keeps_values_{false};
+  std::atomic<bool> keeps_renewal_{false};
 
   mutable absl::Mutex mutex_;
   std::string loss_text_ ABSL_GUARDED_BY(mutex_);

@@ -15,6 +15,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/recipes/cron.h"
+#include "io/recipes/work_queue.h"
 #include "tests/io/testing/three_members.h"
 #include "tests/runner/socket_path.h"
 
@@ -157,6 +158,19 @@ TEST_P(EndingTest, WorkKeepsALockThatItHasConverted) {
   ASSERT_TRUE(works.WaitForNotificationWithTimeout(LongWait()));
   EXPECT_TRUE(process->Shutdown().ok());
   EXPECT_TRUE(worker.get().value());
+}
+
+TEST_P(EndingTest, ALockThatTheLibraryRenewsStaysRenewedWhenConverted) {
+  const Owned process = StartProcess();
+  WorkQueue queue(process.get(), "queue");
+  ASSERT_TRUE(queue.Put("item", "payload").ok());
+  HeldLock item = queue.Claim(LongWait()).value();
+  const auto work = [&](HeldLock& lock) {
+    for (HeldLock* const each : {&item, &lock, &lock})
+      EXPECT_TRUE(process->Convert(*each, kTtl, {}).ok());
+    return StaysHeld("key", kTtl * 1.5) && StaysHeld(item.key(), kBriefly);
+  };
+  EXPECT_TRUE(process->RunUnderLock("key", {}, work).value());
 }
 
 TEST_P(EndingTest, AConvertedLockStillKeepsItsValues) {
