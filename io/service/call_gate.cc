@@ -44,7 +44,9 @@ absl::Status CallGate::WaitUntilReady(absl::Duration timeout,
 
 void CallGate::AwaitCallers() {
   std::unique_lock lock(mutex_);
-  has_changed_.wait(lock, [this] { return callers_ == 0; });
+  has_changed_.wait(lock, [this] {
+    return calls_by_thread_.size() == calls_by_thread_.count(std::this_thread::get_id());
+  });
 }
 
 bool CallGate::is_stopped() {
@@ -70,7 +72,10 @@ absl::Status CallGate::BeginPostedCall() {
 void CallGate::CountCaller(int change) {
   std::unique_lock lock(mutex_);
   callers_ += change;
-  if (callers_ == 0) has_changed_.notify_all();
+  const auto calls = calls_by_thread_.try_emplace(std::this_thread::get_id()).first;
+  calls->second += change;
+  if (calls->second == 0) calls_by_thread_.erase(calls);
+  if (change < 0 && calls_by_thread_.size() <= 1) has_changed_.notify_all();
   if (change > 0 && callers_ == kCrowdOfThreads) {
     lock.unlock();
     EnlargeFutexTable();

@@ -6,7 +6,9 @@
 #include <cstddef>
 #include <mutex>
 #include <stop_token>
+#include <thread>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "io/os/fork_guard.h"
@@ -58,6 +60,8 @@ class CallGate {
   bool is_leaving_ = false;  // or has left
   bool is_stopped_ = false;
   int callers_ = 0;
+  // A signal handler may call exit() in a thread that is within a call.
+  absl::flat_hash_map<std::thread::id, int> calls_by_thread_;
 };
 
 }  // namespace cachalot

@@ -1,5 +1,7 @@
 #include "io/service/call_gate.h"
 
+#include <chrono>
+#include <future>
 #include <thread>
 
 #include "gtest/gtest.h"
@@ -26,6 +28,19 @@ TEST(CallGateTest, ALeavingMemberIsNotReady) {
   EXPECT_TRUE(wait().ok());
   gate.NoteLeaving();
   EXPECT_TRUE(absl::IsFailedPrecondition(wait()));
+}
+
+// As when a signal handler calls exit() during a blocking call.
+TEST(CallGateTest, AwaitsOnlyTheCallsOfOtherThreads) {
+  CallGate gate(1);
+  gate.CountCaller(1);
+  const auto end = std::async(std::launch::async, [&] {
+    gate.CountCaller(1);
+    gate.AwaitCallers();
+  });
+  EXPECT_EQ(end.wait_for(std::chrono::milliseconds(20)), std::future_status::timeout);
+  gate.CountCaller(-1);
+  EXPECT_EQ(end.wait_for(std::chrono::minutes(1)), std::future_status::ready);
 }
 
 TEST(CallGateTest, ACrowdOfCallersGetsALargerFutexTable) {
