@@ -1,5 +1,6 @@
 """No block runs without its lock, and the package needs nothing that only Linux has."""
 
+import _thread
 import asyncio
 import base64
 import concurrent.futures
@@ -307,6 +308,26 @@ class Interrupts(unittest.TestCase):
                 time.sleep(0)
                 cleaned.append(catch)
         self.assertEqual(cleaned, [dropped, returned, suppressed])
+
+    def test_a_signal_at_the_end_of_a_block_releases_its_lock(self):
+        former = signal.signal(signal.SIGUSR2, signal.default_int_handler)
+        self.addCleanup(signal.signal, signal.SIGUSR2, former)
+        with self.assertRaises(KeyboardInterrupt), self.cluster.lock("k") as held:
+            # One call into C makes the signal pending, and then fails.
+            list(map(_thread.interrupt_main, [signal.SIGUSR2, None]))
+        self.assertEqual(held.remaining, 0)
+        self.cluster.lock("k", wait=0).release()
+
+    def test_an_exit_that_is_only_looked_up_releases_nothing(self):
+        with self.assertRaises(cachalot.LockLost), self.lock():
+            self.assertRaises(cachalot.LockLost, self.lose)
+            row = self.cluster.lock("row")
+            method = row.__exit__
+            row.__enter__()
+            del method
+            left = row.remaining
+            row.__exit__(None, None, None)
+        self.assertGreater(left, 0)
 
     def test_a_block_behind_context_managers_is_interrupted(self):
         managed = contextlib.contextmanager(self.hold)

@@ -368,9 +368,9 @@ class Lock:
         is_ours = self._watch.take_back_cancellation() and not isinstance(error, Exception)
         return LockLost(reason) if error is None or is_ours else None
 
-    def _finish_exit(self, guard: object) -> None:
-        """Does the work of an __exit__() that LockLost has interrupted."""
-        if not self._entries and _watch.is_interrupted():
+    def _finish_exit(self) -> None:
+        """Does the work of an __exit__() that LockLost or a signal has interrupted."""
+        if not self._entries:
             with contextlib.suppress(Error):
                 self._end_block(LockLost())
                 self._release_after_block()

@@ -3,15 +3,18 @@
 If a block ends with a call into C, a pending interrupt can arrive before the first statement
 of __exit__(), where no `try` covers it. But a `with` looks __exit__ up before it calls
 __enter__(), and drops the result when the block is left, which a weak reference reports.
+A wrapper may drop it while the block runs, so the block has ended only if it was also called.
 """
 
 from __future__ import annotations
 
 import functools
+import sys
 import weakref
 from typing import Any, Callable, Optional, TypeVar, cast
 
 import cachalot
+from cachalot import _watch
 
 F = TypeVar("F", bound=Callable[..., None])
 
@@ -28,8 +31,16 @@ class _Guarded:
     def __get__(self, lock: Optional[cachalot.Lock], owner: Any = None) -> Callable[..., None]:
         if lock is None:
             return self._method
+        # A cache of size 0 only counts calls. It does so in C, where no interrupt arrives.
+        counted = functools.lru_cache(maxsize=0)(self._method)
         # The interpreter may drop a bound method before the call, but keeps a partial.
-        bound = functools.partial(self._method, lock)
+        bound = functools.partial(counted, lock)
         if lock._entries:
-            lock._exit_guard = weakref.ref(bound, lock._finish_exit)
+            lock._exit_guard = weakref.ref(bound, functools.partial(_on_dropped, lock, counted))
         return bound
+
+
+def _on_dropped(lock: cachalot.Lock, counted: Any, guard: object) -> None:
+    # Python 3.10 can also be interrupted just before the call.
+    if counted.cache_info().misses or (sys.version_info < (3, 11) and _watch.is_interrupted()):
+        lock._finish_exit()
