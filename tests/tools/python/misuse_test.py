@@ -539,6 +539,20 @@ class Processes(AgentTest):
             "0\n",
         )
 
+    def test_an_interrupt_does_not_hang_a_profiled_thread(self):
+        self.run_program(
+            """
+            import cachalot.testing, contextlib, faulthandler
+            faulthandler.dump_traceback_later(20, exit=True)
+            double = cachalot.testing.Cluster()
+            with contextlib.suppress(cachalot.LockLost), double.lock(key, raise_on_loss=True):
+                double.lose(key)
+            sys.setprofile(lambda *event: None)
+            (lambda: print("ended"))()
+            """,
+            "ended\n",
+        )
+
     def test_a_move_does_not_prolong_a_lock(self):
         def holder():
             return self.agent.ask("locks", "--prefix", self.key)["locks"][0]

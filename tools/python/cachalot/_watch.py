@@ -97,10 +97,21 @@ def _shares_its_thread(frame: Optional[FrameType]) -> bool:
     return False
 
 
+class _Decoy(BaseException):
+    """An asynchronous exception that is caught where it is raised."""
+
+
 def _raise_in(thread: int, error: Optional[Type[BaseException]]) -> None:
-    ctypes.pythonapi.PyThreadState_SetAsyncExc(
-        ctypes.c_ulong(thread), ctypes.py_object(error) if error else None
-    )
+    send, caller = ctypes.pythonapi.PyThreadState_SetAsyncExc, threading.get_ident()
+    send(ctypes.c_ulong(thread), ctypes.py_object(error) if error else None)
+    if sys.version_info[:2] == (3, 11):
+        # That call sets a flag of the interpreter, which only an exception's arrival clears. Until
+        # then, every traced or profiled thread spins at its next Python call, so none is made here.
+        # A thread with a pending exception sets the flag again when it takes the GIL.
+        try:
+            send(ctypes.c_ulong(caller), ctypes.py_object(_Decoy))
+        except _Decoy:
+            pass
 
 
 def is_interrupted() -> bool:
@@ -238,8 +249,10 @@ class Watch:
             try:
                 with self._mutex:
                     if self._has_raised and self._thread is not None and self._life():
-                        # It may not have arrived yet, and must not arrive later.
-                        _raise_in(self._thread, None)
+                        # It may not have arrived yet, and must not arrive later. In this thread
+                        # it has arrived by the next call.
+                        if self._thread != threading.get_ident():
+                            _raise_in(self._thread, None)
                     self._thread = self.job = None
                 with contextlib.suppress(ValueError):
                     self._neighbors.remove(self)
