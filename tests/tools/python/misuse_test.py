@@ -12,6 +12,7 @@ import os
 import pickle
 import signal
 import socket
+import socketserver
 import threading
 import time
 import unittest
@@ -328,6 +329,57 @@ class Interrupts(unittest.TestCase):
             left = row.remaining
             row.__exit__(None, None, None)
         self.assertGreater(left, 0)
+
+    def test_an_interrupt_that_an_event_loop_stores_comes_again(self):
+        async def side():
+            try:
+                self.lose()
+            finally:
+                await asyncio.sleep(0)
+
+        async def main(start):
+            loop, kept = asyncio.get_running_loop(), []
+            loop.set_exception_handler(lambda _, context: kept.append(context))
+            kept.append(start(loop))
+            for _ in range(100 * PATIENCE_S):
+                await asyncio.sleep(0.01)
+            self.addCleanup(self.fail, "the loop goes on")
+
+        for start in lambda loop: loop.create_task(side()), lambda loop: loop.call_soon(self.lose):
+            with self.assertRaises(cachalot.LockLost), self.lock():
+                asyncio.run(main(start))
+
+    def test_an_interrupt_that_a_server_reports_comes_again(self):
+        server = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), lambda *_: self.lose()))
+        self.enterContext(socket.create_connection(server.server_address))
+        watchdog = threading.Timer(PATIENCE_S, server.shutdown)
+        watchdog.start()
+        self.addCleanup(watchdog.cancel)
+        start = time.monotonic()
+        with contextlib.redirect_stderr(io.StringIO()), self.assertRaises(cachalot.LockLost):
+            with self.lock():
+                server.serve_forever(0.01)
+        self.assertLess(time.monotonic() - start, PATIENCE_S / 2)
+
+    def test_an_interrupt_that_a_task_passes_on_comes_once(self):
+        async def side():
+            self.lose()
+
+        async def grouped():
+            async with asyncio.TaskGroup() as group:
+                group.create_task(side())
+
+        async def main(work):
+            with contextlib.suppress(Exception):
+                await asyncio.create_task(work())
+            await asyncio.sleep(0.3)
+            cleaned.append(work)
+
+        cleaned = []
+        for work in side, grouped:
+            with self.assertRaises(cachalot.LockLost), self.lock():
+                asyncio.run(main(work))
+        self.assertEqual(cleaned, [side, grouped])
 
     def test_a_block_behind_context_managers_is_interrupted(self):
         managed = contextlib.contextmanager(self.hold)

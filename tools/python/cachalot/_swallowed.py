@@ -1,26 +1,58 @@
-"""Repeats an interrupt that was dropped before the program could catch it.
+"""Follows an interrupt, to repeat it if it is swallowed before the program can catch it.
 
-`logging` drops any Exception of a handler, and the interpreter drops that of a finalizer.
+`logging` drops any Exception of a handler, and the interpreter drops that of a finalizer. An event
+loop or a server reports it and goes on, and a task stores it.
 """
 
 from __future__ import annotations
 
 import sys
+import threading
+import weakref
 from types import FrameType
-from typing import Callable, Optional
+from typing import Any, Callable, Iterator, Optional
 
 from cachalot._errors import LockLost
 
+_CO_COROUTINE = 0x80  # From `inspect`, which is slow to import.
 
-def is_swallowed(error: BaseException) -> bool:
-    """Whether the standard library or the interpreter has caught it, and not the program."""
-    # A traceback begins with the outermost frame that the exception has reached.
-    trace = error.__traceback__
-    if trace is None:
-        return False
-    frame = trace.tb_frame
-    has_ended_the_frame = frame.f_lasti == trace.tb_lasti and not _is_running(frame)
-    return has_ended_the_frame or _package_of(frame) in sys.stdlib_module_names
+
+class Interrupt:
+    """A LockLost that has arrived in the calling thread, and in `task` if one was running."""
+
+    def __init__(self, error: LockLost, task: Any) -> None:
+        # How often in a row it was found swallowed.
+        self.looks = 0
+        self._thread = threading.get_ident()
+        self._error: Callable[[], Optional[LockLost]] = weakref.ref(error)
+        self._task = task
+        self._was_swallowed = False
+
+    def is_swallowed(self) -> bool:
+        """Whether the standard library or the interpreter has caught it, and not the program."""
+        error = self._error()
+        if error is None:
+            return self._was_swallowed
+        if getattr(self._task, "_exception", None) is error:
+            # Whether nobody has retrieved it. The public exception() would do that.
+            return bool(self._task._log_traceback)
+        # A traceback begins with the outermost frame that the exception has reached.
+        trace = error.__traceback__
+        # While that frame runs, the exception may only be passing through its `finally`.
+        return (
+            trace is not None
+            and _package_of(trace.tb_frame) in sys.stdlib_module_names
+            and not trace.tb_frame.f_code.co_flags & _CO_COROUTINE
+            and trace.tb_frame not in _stack(sys._current_frames().get(self._thread))
+            and trace is error.__traceback__
+        )
+
+    def on_dropped(self, error: LockLost) -> None:
+        if (trace := error.__traceback__) is not None:
+            frame = trace.tb_frame
+            has_ended_it = frame.f_lasti == trace.tb_lasti and frame not in _stack(sys._getframe(1))
+            self._was_swallowed = has_ended_it or _package_of(frame) in sys.stdlib_module_names
+        self._error = lambda: None
 
 
 def raise_in_program(is_due: Callable[[], bool]) -> None:
@@ -44,11 +76,10 @@ def raise_in_program(is_due: Callable[[], bool]) -> None:
     sys.setprofile(on_event)
 
 
-def _is_running(frame: FrameType) -> bool:
-    caller: Optional[FrameType] = sys._getframe(1)
-    while caller is not None and caller is not frame:
-        caller = caller.f_back
-    return caller is not None
+def _stack(frame: Optional[FrameType]) -> Iterator[FrameType]:
+    while frame is not None:
+        yield frame
+        frame = frame.f_back
 
 
 def _is_of_program(frame: Optional[FrameType]) -> bool:

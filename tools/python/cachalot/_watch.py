@@ -11,7 +11,7 @@ import weakref
 from types import FrameType
 from typing import Any, Callable, Optional, Type
 
-from cachalot import _pools, _swallowed, _unpatched
+from cachalot import _pools, _repeater, _swallowed, _unpatched
 from cachalot._errors import Error, LockLost
 from cachalot._library import LOST, logger
 
@@ -31,11 +31,15 @@ class _Blocks(threading.local):
         # The watches of the blocks that the thread is in, if they interrupt it.
         self.open: list[Watch] = []
         self.life = _Life()
+        # The interrupt of the latest loss or reminder, and its repetitions.
+        self.interrupts: list[_swallowed.Interrupt] = []
         # The latest job of its pool whose end is reported to those watches.
         self.job: Callable[[], object] = lambda: None
 
 
 _blocks = _Blocks()
+# By the id() of their exceptions, which must stay fit for pickling.
+_followed: weakref.WeakValueDictionary[int, _swallowed.Interrupt] = weakref.WeakValueDictionary()
 
 
 def current_task() -> Any:
@@ -122,18 +126,37 @@ def is_interrupted() -> bool:
 def remind_of_loss() -> None:
     """Raises again the loss of an outer lock, which the end of a block may have swallowed."""
     if is_interrupted():
+        _blocks.interrupts.clear()
         _raise_in(threading.get_ident(), LockLost)
 
 
-def _on_loss_dropped(error: LockLost) -> None:
+def _on_loss_created(error: LockLost, *arguments: object) -> None:
+    super(LockLost, error).__init__(*arguments)
     # Only an interrupt has no message, until the end of its block gives it one.
-    if error.args or sys.is_finalizing():
+    if arguments or not is_interrupted():
         return
-    if is_interrupted() and _swallowed.is_swallowed(error):
-        _swallowed.raise_in_program(is_interrupted)
+    interrupt = _followed[id(error)] = _swallowed.Interrupt(error, current_task())
+    _blocks.interrupts.append(interrupt)
+
+
+def _are_swallowed(interrupts: list[_swallowed.Interrupt]) -> bool:
+    return {each.is_swallowed() for each in interrupts.copy()} == {True}
+
+
+def _is_repetition_due() -> bool:
+    return is_interrupted() and _are_swallowed(_blocks.interrupts)
+
+
+def _on_loss_dropped(error: LockLost) -> None:
+    if sys.is_finalizing() or (interrupt := _followed.pop(id(error), None)) is None:
+        return
+    interrupt.on_dropped(error)
+    if _is_repetition_due():
+        _swallowed.raise_in_program(_is_repetition_due)
 
 
 # The interpreter creates an interrupt from its class, so only the class can follow it.
+setattr(LockLost, "__init__", _on_loss_created)
 setattr(LockLost, "__del__", _on_loss_dropped)
 
 
@@ -190,6 +213,7 @@ class Watch:
         self._has_raised = False
         # The open blocks of that thread.
         self._neighbors: list[Watch] = []
+        self._interrupts: list[_swallowed.Interrupt] = []
         self._wake_task: Optional[Callable[[], object]] = None
         self._stop_polling: Optional[Callable[[], object]] = None
         self._cancelled_task: Any = None
@@ -204,11 +228,14 @@ class Watch:
             self.on_loss()
 
     def on_loss(self) -> None:
+        if self._thread is not None:
+            _repeater.add(self._repeat)
         with self._mutex:
             is_orphaned = not self.is_lost and self._thread is not None and self._life() is None
             self.is_lost = True
             if self._thread is not None and self._is_in_its_thread():
                 self._has_raised = True
+                self._interrupts.clear()
                 _raise_in(self._thread, LockLost)
         if is_orphaned:
             _warn_of_orphan("thread")
@@ -256,6 +283,8 @@ class Watch:
                     self._thread = self.job = None
                 with contextlib.suppress(ValueError):
                     self._neighbors.remove(self)
+                if self._has_raised and not any(each.is_lost for each in self._neighbors):
+                    self._interrupts.clear()
                 return
             except LockLost:
                 pass  # It arrived at the last moment.
@@ -269,6 +298,7 @@ class Watch:
 
     def _enter_thread(self) -> None:
         self._neighbors, self._life = _blocks.open, weakref.ref(_blocks.life)
+        self._interrupts = _blocks.interrupts
         self._neighbors.append(self)
         job = self.job = _pools.current_job()
         if job is not None and job is not _blocks.job() and not job.done():
@@ -276,6 +306,24 @@ class Watch:
             job.add_done_callback(functools.partial(_on_job_done, self._neighbors))
         with self._mutex:
             self._thread = threading.get_ident()
+
+    def _repeat(self) -> bool:
+        """Repeats an interrupt that is stored, or after which none of the program's code runs.
+        False: the thread has left the block."""
+        latest = self._interrupts[-1:]
+        is_due = _are_swallowed(self._interrupts)
+        # The thread's blocks share its interrupts, so only the outermost lost one looks.
+        if self is not next((each for each in self._neighbors if each.is_lost), None):
+            latest = []
+        with self._mutex:
+            if self._thread is None or not self._is_in_its_thread():
+                return False
+            for interrupt in latest:
+                interrupt.looks = interrupt.looks + 1 if is_due else 0
+                # Not at the first look, because a task may be passing it to one that awaits it.
+                if interrupt.looks == 2 and self._interrupts[-1:] == latest:
+                    _raise_in(self._thread, LockLost)
+        return True
 
     def _is_in_its_thread(self) -> bool:
         return self._life() is not None and not _has_returned(self.job)

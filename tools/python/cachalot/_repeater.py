@@ -1,0 +1,48 @@
+"""The thread that looks after interrupted blocks, from the first loss of a process on."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from typing import Callable
+
+from cachalot import _unpatched
+
+_INTERVAL = 0.05  # seconds
+_START_PATIENCE = 1.0
+
+
+def add(look: Callable[[], bool]) -> None:
+    """Calls `look` at intervals until it returns False."""
+    new = _Repeater()
+    repeater = _by_pid.setdefault(os.getpid(), new)
+    repeater.looks.add(look)
+    with contextlib.suppress(RuntimeError):  # The bell is ringing, or no thread can be started.
+        if repeater is new:
+            repeater.start()
+        repeater.bell.release()
+
+
+class _Repeater:
+    def __init__(self) -> None:
+        self.looks: set[Callable[[], bool]] = set()
+        self.bell = _unpatched.allocate_lock()
+        self._started = _unpatched.allocate_lock()
+
+    def start(self) -> None:
+        self._started.acquire()
+        _unpatched.start_thread(self._run, ())
+        # Before Python 3.12, a thread that has not run yet gets the interrupts of its creator.
+        self._started.acquire(timeout=_START_PATIENCE)
+
+    def _run(self) -> None:
+        self._started.release()
+        pause = _unpatched.allocate_lock()  # Tests and gevent replace time.sleep().
+        pause.acquire()
+        while self.bell.acquire():
+            while self.looks:
+                pause.acquire(timeout=_INTERVAL)
+                self.looks -= {look for look in self.looks.copy() if not look()}
+
+
+_by_pid: dict[int, _Repeater] = {}
