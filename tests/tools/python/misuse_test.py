@@ -381,6 +381,24 @@ class Interrupts(unittest.TestCase):
                 asyncio.run(main(work))
         self.assertEqual(cleaned, [side, grouped])
 
+    def test_an_interrupt_leaves_no_handler_of_the_log_locked(self):
+        def is_free():
+            return handler.lock.acquire(False) and not handler.lock.release()
+
+        handler, around = logging.Handler(), logging.Handler()
+        self.addCleanup(vars(handler).pop, "acquire")
+        handler.acquire = lambda: (handler.lock.acquire(), self.lose())
+        # Python 3.13 no longer calls acquire(), and reaches this.
+        handler.emit = lambda _: self.lose()
+        with around.lock, self.assertRaises(cachalot.LockLost), self.lock():
+            handler.handle(logging.makeLogRecord({}))
+        self.assertTrue(in_background(is_free).result(PATIENCE_S))
+        with self.assertRaises(cachalot.LockLost), self.lock():
+            with contextlib.suppress(cachalot.LockLost):
+                handler.handle(logging.makeLogRecord({}))
+            was_free = in_background(is_free).result(PATIENCE_S)
+        self.assertTrue(was_free)
+
     def test_a_block_behind_context_managers_is_interrupted(self):
         managed = contextlib.contextmanager(self.hold)
 

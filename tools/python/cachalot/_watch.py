@@ -11,7 +11,7 @@ import weakref
 from types import FrameType
 from typing import Any, Callable, Optional, Type
 
-from cachalot import _pools, _repeater, _swallowed, _unpatched
+from cachalot import _log_locks, _pools, _repeater, _swallowed, _unpatched
 from cachalot._errors import Error, LockLost
 from cachalot._library import LOST, logger
 
@@ -151,6 +151,8 @@ def _on_loss_dropped(error: LockLost) -> None:
     if sys.is_finalizing() or (interrupt := _followed.pop(id(error), None)) is None:
         return
     interrupt.on_dropped(error)
+    if interrupt in _blocks.interrupts and _log_locks.has_hit_logging(error):
+        _log_locks.release([lock for watch in _blocks.open for lock in watch.log_locks])
     if _is_repetition_due():
         _swallowed.raise_in_program(_is_repetition_due)
 
@@ -210,6 +212,8 @@ class Watch:
         self._life: Callable[[], Optional[_Life]] = lambda: None
         # The future of the job that entered the block.
         self.job: Any = None
+        # The locks of `logging` that the program held around the block.
+        self.log_locks: list[Any] = []
         self._has_raised = False
         # The open blocks of that thread.
         self._neighbors: list[Watch] = []
@@ -274,6 +278,8 @@ class Watch:
     def leave_thread(self) -> None:
         while True:
             try:
+                if self._has_raised and self.interrupts_this_thread:
+                    _log_locks.release(self.log_locks)
                 with self._mutex:
                     if self._has_raised and self._thread is not None and self._life():
                         # It may not have arrived yet, and must not arrive later. In this thread
@@ -298,7 +304,7 @@ class Watch:
 
     def _enter_thread(self) -> None:
         self._neighbors, self._life = _blocks.open, weakref.ref(_blocks.life)
-        self._interrupts = _blocks.interrupts
+        self._interrupts, self.log_locks = _blocks.interrupts, _log_locks.owned()
         self._neighbors.append(self)
         job = self.job = _pools.current_job()
         if job is not None and job is not _blocks.job() and not job.done():
