@@ -775,6 +775,22 @@ class Processes(ClientTest):
             process.send_signal(signal.SIGCONT)
             self.assertEqual(process.stdout.readline(), "0\n")
 
+    def test_the_end_of_a_client_spares_the_calling_greenlet(self):
+        self.run_program(
+            """
+            import gevent
+            def hold():
+                with cluster.lock(key, raise_on_loss=True):
+                    yield
+            def work():
+                with cluster:
+                    steps = hold()
+                    next(steps)
+                gevent.sleep(0.05)
+            gevent.spawn(work).get()
+            """
+        )
+
     def test_greenlets_wait_for_each_other(self):
         for patch in ("pass", "monkey.patch_all()"):
             self.run_program(
