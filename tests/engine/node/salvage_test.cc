@@ -167,6 +167,9 @@ TEST_F(SalvageTest, FoundersPreferTheValuesOfALaterCluster) {
       edits_[node] = [](NodeOptions& options) {
         options.is_own_seed = false;
         options.founders = {"n1", "n2", "n3"};
+        options.seeds = {TestCluster::AddressOf(1), TestCluster::AddressOf(2),
+                         TestCluster::AddressOf(3)};
+        std::erase(options.seeds, options.address);
       };
     }
     StartMembers(3);
@@ -175,8 +178,10 @@ TEST_F(SalvageTest, FoundersPreferTheValuesOfALaterCluster) {
     cluster_.Deliver(1, RecoveryOrdered());
     Restart(current);
     Store(1, "k", "new");
-    Lose({1});
+    cluster_.Run(absl::Seconds(5));
+    cluster_.Kill(1);
     Restart(stale);
+    cluster_.Run(absl::Seconds(2));
     StartWith(1, {.memory = *cluster_.FindMemory(1)});
     cluster_.Run(absl::Minutes(3));
     EXPECT_EQ(ValueOf(current, "k"), "new") << stale;
