@@ -228,18 +228,12 @@ class Locks(ClientTest):
             await_waiters(self.cluster, self.key, 0)
         self.assertRaisesRegex(cachalot.Error, "closed", other.get, self.key)
 
-    def test_the_end_of_a_client_does_not_interrupt_the_consumer_of_a_generator(self):
-        def hold():
-            with other.lock(self.key, HOUR, raise_on_loss=True) as held:
-                yield held
-
-        with cachalot.connect(self.agent.socket) as other:
-            steps = hold()
-            held = next(steps)
-        self.assertEqual(held.remaining, 0)
-        self.assertRaises(cachalot.AlreadyHeld, self.cluster.lock, self.key, wait=0)
-        self.assertRaises(cachalot.LockLost, next, steps)
-        self.cluster.lock(self.key, wait=PATIENCE_S).release()
+    def test_the_end_of_a_client_interrupts_a_block_of_its_own_thread(self):
+        other = cachalot.connect(self.agent.socket)
+        with self.assertRaises(cachalot.LockLost), other.lock(self.key, HOUR, raise_on_loss=True):
+            with other:
+                pass
+            await_true("the interrupt", lambda: False)
 
     def test_a_close_releases_a_lock_only_after_its_block(self):
         other = cachalot.connect(self.agent.socket)
@@ -774,22 +768,6 @@ class Processes(ClientTest):
             print(file=process.stdin, flush=True)
             process.send_signal(signal.SIGCONT)
             self.assertEqual(process.stdout.readline(), "0\n")
-
-    def test_the_end_of_a_client_spares_the_calling_greenlet(self):
-        self.run_program(
-            """
-            import gevent
-            def hold():
-                with cluster.lock(key, raise_on_loss=True):
-                    yield
-            def work():
-                with cluster:
-                    steps = hold()
-                    next(steps)
-                gevent.sleep(0.05)
-            gevent.spawn(work).get()
-            """
-        )
 
     def test_greenlets_wait_for_each_other(self):
         for patch in ("pass", "monkey.patch_all()"):

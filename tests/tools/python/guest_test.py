@@ -119,21 +119,6 @@ class GuestTest(unittest.TestCase):
             "0 1\n",
         )
 
-    def test_the_close_of_a_member_does_not_cancel_the_calling_task(self):
-        self.run_program(
-            """
-            import asyncio, contextlib
-            async def main(member):
-                with contextlib.suppress(Exception):
-                    async with member.lock_async("k", 600, raise_on_loss=True) as held:
-                        member.close()
-                        await asyncio.sleep(0.01)
-                        print(held.remaining)
-            asyncio.run(main(join()))
-            """,
-            "0\n",
-        )
-
     def test_a_member_leaves_only_after_the_block_of_another_thread(self):
         self.run_program(
             """

@@ -399,28 +399,6 @@ class Interrupts(unittest.TestCase):
             was_free = in_background(is_free).result(PATIENCE_S)
         self.assertTrue(was_free)
 
-    def test_the_end_of_a_client_cancels_only_other_tasks(self):
-        async def work(entered):
-            async with self.cluster.lock_async("other", raise_on_loss=True):
-                entered.set()
-                await asyncio.sleep(PATIENCE_S)
-                self.fail("the block goes on")
-
-        async def main(push):
-            self.cluster, entered = cachalot.testing.Cluster(), asyncio.Event()
-            async with contextlib.AsyncExitStack() as stack:
-                getattr(stack, push)(self.cluster)
-                steps = self.hold_async()
-                await anext(steps)
-                other = asyncio.create_task(work(entered))
-                await entered.wait()
-            for end in other, anext(steps):
-                with self.assertRaises(cachalot.LockLost):
-                    await end
-
-        for push in "push", "push_async_exit":
-            asyncio.run(main(push))
-
     def test_a_block_behind_context_managers_is_interrupted(self):
         managed = contextlib.contextmanager(self.hold)
 

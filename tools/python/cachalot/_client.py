@@ -169,7 +169,6 @@ class Client(Locker):
         return self
 
     def __exit__(self, *error: object) -> None:
-        self._spare_caller()
         self.close()
 
     async def __aenter__(self) -> AsyncClient:
@@ -177,7 +176,6 @@ class Client(Locker):
         return AsyncClient(self)
 
     async def __aexit__(self, *error: object) -> None:
-        self._spare_caller()
         await AsyncClient(self).close()
 
     def connect(self, timeout: Optional[Duration] = None) -> None:
@@ -249,14 +247,6 @@ class Client(Locker):
     @property
     def _is_open(self) -> bool:
         return not self._is_closed
-
-    def _spare_caller(self) -> None:
-        # A block that the caller still has open is suspended, as in a generator, so an interrupt
-        # would hit the code after the `with`. The block keeps its lock, and raises at its end.
-        if (driver := self._begin_close()) is not None:
-            for watch in driver.watches.copy().values():
-                if watch.interrupts_caller:
-                    watch.end()
 
     def _begin_close(self) -> Optional[Driver]:
         self._is_closed = True

@@ -110,13 +110,11 @@ class Life:
         return False
 
     def _tell(self, blocks: Iterable[Block]) -> None:
-        """The caller knows of the end, so it is not interrupted."""
+        """The caller knows of the end, so its own thread is not interrupted."""
         for block in blocks:
             self.is_ending = True
             watch = block.watch
-            if watch is not None and watch.interrupts_caller:
-                watch.end_polling()
-            elif watch is not None and not watch.is_lost:
+            if watch is not None and not watch.is_lost and not watch.interrupts_this_thread:
                 watch.on_loss()
 
     def end_at_exit(self) -> None:

@@ -218,8 +218,6 @@ class Watch:
         # The open blocks of that thread.
         self._neighbors: list[Watch] = []
         self._interrupts: list[_swallowed.Interrupt] = []
-        # The task or greenlet that entered the block.
-        self._entrant: object = None
         self._wake_task: Optional[Callable[[], object]] = None
         self._stop_polling: Optional[Callable[[], object]] = None
         self._cancelled_task: Any = None
@@ -227,12 +225,6 @@ class Watch:
     @property
     def interrupts_this_thread(self) -> bool:
         return self._thread == threading.get_ident() and self._is_in_its_thread()
-
-    @property
-    def interrupts_caller(self) -> bool:
-        if self._entrant is None:
-            return self.interrupts_this_thread
-        return self._entrant in (current_task(), current_task_or_greenlet())
 
     def on_change(self, context: object, belief: int, reason: bytes) -> None:
         """Called on the member's thread."""
@@ -265,7 +257,6 @@ class Watch:
 
     def begin(self, remaining: Callable[[], float]) -> None:
         task = current_task()
-        self._entrant = task or current_task_or_greenlet()
         if task is not None:
             self._poll_task(task, remaining)
         elif uses_gevent():
@@ -278,14 +269,11 @@ class Watch:
             self._enter_thread()
 
     def end(self) -> None:
-        self.end_polling()
-        self.leave_thread()
-
-    def end_polling(self) -> None:
-        self._wake_task = self._entrant = None
+        self._wake_task = None
         if self._stop_polling is not None:
             self._stop_polling()
             self._stop_polling = None
+        self.leave_thread()
 
     def leave_thread(self) -> None:
         while True:
