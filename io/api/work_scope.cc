@@ -61,10 +61,12 @@ WorkScope::WorkScope(std::shared_ptr<LockService> service)
   service_->work().AddScope(thread_, this);
 }
 
-WorkScope::WorkScope(const HeldLock& lock) : WorkScope(lock.service_) {
-  lock_ = &lock;
+// Other threads can read the scope once it has been added.
+WorkScope::WorkScope(const HeldLock& lock)
+    : service_(lock.service_), lock_(&lock) {
   lock.grant_->KeepRenewal();
   if (!Begin(lock)) status_ = MemberIsEnding();
+  service_->work().AddScope(thread_, this);
 }
 
 WorkScope::~WorkScope() {
@@ -75,7 +77,7 @@ WorkScope::~WorkScope() {
   }
   service_->work().RemoveScope(thread_, this);
   CountAsRunner(false);
-  if (grant_ != nullptr) grant_->EndWork();
+  if (grant_ != nullptr) grant_->EndWork(thread_);
   AwaitEnds();
 }
 
@@ -95,11 +97,12 @@ void WorkScope::AwaitEnds() {
 
 void WorkScope::AbandonAll(LockService& service) {
   if (service.is_forked()) return;
+  service.work().FindScope(std::this_thread::get_id(), [](WorkScope* each) {
+    if (each->grant_ != nullptr) each->grant_->EndWork(each->thread_);
+    return false;
+  });
   const std::vector<WorkScope*> scopes = service.work().ListScopes();
-  for (WorkScope* const scope : scopes) {
-    scope->CountAsRunner(false);
-    if (scope->grant_ != nullptr) scope->grant_->EndWork();
-  }
+  for (WorkScope* const scope : scopes) scope->CountAsRunner(false);
   for (WorkScope* const scope : scopes) scope->AwaitEnds();
 }
 
@@ -107,12 +110,12 @@ bool WorkScope::Begin(const HeldLock& lock) {
   grant_ = lock.grant_;
   // A member that leaves after a revocation waits for the validity, too.
   grant_->NoteRead();
-  return service_->work().BeginWork(*grant_);
+  return service_->work().BeginWork(thread_, *grant_);
 }
 
 WorkScope* WorkScope::Outermost(LockService& service) {
   if (service.is_forked()) return nullptr;
-  return service.work().FindScope([](const WorkScope*) { return true; });
+  return service.work().FindScope(std::this_thread::get_id(), [](const WorkScope*) { return true; });
 }
 
 void WorkScope::Defer(std::shared_future<absl::Status> end) {
@@ -122,16 +125,25 @@ void WorkScope::Defer(std::shared_future<absl::Status> end) {
 
 void WorkScope::NoteAssignment(const HeldLock& handle, const HeldLock& lock) {
   if (lock.grant_ == nullptr || lock.service_->is_forked()) return;
-  WorkScope* const scope = lock.service_->work().FindScope(
-      [&](const WorkScope* each) { return each->lock_ == &handle; });
-  if (scope == nullptr) return;
-  const std::shared_ptr<Grant> former = scope->grant_;
-  if (!scope->Begin(lock)) {
-    // The drain has begun, and may have told only the former lock.
-    static_cast<void>(lock.stop_token());
-    lock.grant_->Trip();
-  }
-  if (!former->IsSameLock(*lock.grant_)) former->EndWork();
+  // The work may have moved its handle, or lent it to another thread.
+  std::thread::id worker;
+  if (handle.grant_ != nullptr) worker = handle.grant_->FindWorker();
+  if (worker == std::thread::id()) worker = std::this_thread::get_id();
+  std::shared_ptr<Grant> former;
+  bool is_ending = false;
+  lock.service_->work().FindScope(worker, [&](WorkScope* each) {
+    if (each->lock_ == nullptr ||
+        (each->lock_ != &handle && each->grant_ != handle.grant_))
+      return false;
+    former = each->grant_;
+    is_ending = !each->Begin(lock);
+    if (!former->IsSameLock(*lock.grant_)) former->EndWork(worker);
+    return true;
+  });
+  if (!is_ending) return;
+  // The drain may have told only the former lock.
+  static_cast<void>(lock.stop_token());
+  lock.grant_->Trip();
 }
 
 RunnerScope::RunnerScope(const Coordinator& coordinator)

@@ -19,7 +19,7 @@ class Coordinator;
 // Work that the library has started in this thread.
 class WorkScope {
  public:
-  // Work under `lock`, and under any lock that this thread assigns to it.
+  // Work under `lock`, and under any lock that replaces it by an assignment.
   explicit WorkScope(const HeldLock& lock);
   WorkScope(const WorkScope&) = delete;
   WorkScope& operator=(const WorkScope&) = delete;

@@ -94,12 +94,13 @@ class Grant {
   void NoteRead();
   // The thread in which the library runs work under the lock; none: no work.
   std::thread::id worker() const { return worker_.load(); }
-  // Of the calling thread. The next use of a cached lock may have begun.
-  void BeginWork() { WorkerOfLock().store(std::this_thread::get_id()); }
-  void EndWork() {
-    std::thread::id self = std::this_thread::get_id();
-    WorkerOfLock().compare_exchange_strong(self, {});
+  // The next use of a cached lock may begin before EndWork().
+  void BeginWork(std::thread::id thread) { WorkerOfLock().store(thread); }
+  void EndWork(std::thread::id thread) {
+    WorkerOfLock().compare_exchange_strong(thread, {});
   }
+  // worker(), also for a use of a cached lock.
+  std::thread::id FindWorker() { return WorkerOfLock().load(); }
   // True also of two uses of one cached lock.
   bool IsSameLock(Grant& other) {
     return &WorkerOfLock() == &other.WorkerOfLock();

@@ -30,10 +30,10 @@ void WorkDrain::RemoveScope(std::thread::id thread, const WorkScope* scope) {
 }
 
 WorkScope* WorkDrain::FindScope(
-    absl::FunctionRef<bool(const WorkScope*)> matches) {
+    std::thread::id thread, absl::FunctionRef<bool(WorkScope*)> matches) {
   if (!has_work_) return nullptr;
   const absl::MutexLock lock(&mutex_);
-  auto [entry, end] = scopes_.equal_range(std::this_thread::get_id());
+  auto [entry, end] = scopes_.equal_range(thread);
   while (entry != end && !matches(entry->second)) ++entry;
   return entry == end ? nullptr : entry->second;
 }
@@ -52,9 +52,9 @@ void WorkDrain::CountRunner(int change) {
 }
 
 // Each of these two writes before it reads, so one of them sees the other.
-bool WorkDrain::BeginWork(Grant& grant) {
+bool WorkDrain::BeginWork(std::thread::id thread, Grant& grant) {
   has_work_ = true;
-  grant.BeginWork();
+  grant.BeginWork(thread);
   return !is_closed_;
 }
 

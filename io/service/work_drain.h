@@ -26,14 +26,15 @@ class WorkDrain {
 
   // --- Any thread -----------------------------------------------------------
 
-  // The calling thread is about to work under `grant`. False: the end has
+  // `thread` is about to work under `grant`. False: the end has
   // begun, so it must not.
-  bool BeginWork(Grant& grant);
+  bool BeginWork(std::thread::id thread, Grant& grant);
   // `thread` is where the scope began. A fiber may end it in another.
   void AddScope(std::thread::id thread, WorkScope* scope);
   void RemoveScope(std::thread::id thread, const WorkScope* scope);
-  // The outermost scope of the calling thread that `matches`, or null.
-  WorkScope* FindScope(absl::FunctionRef<bool(const WorkScope*)> matches);
+  // The outermost scope of `thread` that `matches`, or null. During that call,
+  // no scope ends, and no other call of `matches` runs.
+  WorkScope* FindScope(std::thread::id thread, absl::FunctionRef<bool(WorkScope*)> matches);
   // All scopes of the calling thread.
   std::vector<WorkScope*> ListScopes();
   // A call of RunCron() counts while it is outside its job's function.

@@ -160,6 +160,22 @@ TEST_P(EndingTest, WorkKeepsALockThatItHasConverted) {
   EXPECT_TRUE(worker.get().value());
 }
 
+TEST_P(EndingTest, WorkKeepsALockThatAHelperHasConvertedInAnotherHandle) {
+  const Owned process = StartProcess();
+  std::future<absl::Status> end;
+  const auto work = [&](HeldLock& lock) {
+    HeldLock moved = std::move(lock);
+    std::async(std::launch::async, [&] {
+      EXPECT_TRUE(process->Convert(moved, LongTtl(), {}).ok());
+    }).get();
+    end = std::async(std::launch::async, [&] { return process->Shutdown(); });
+    AwaitStop(moved.stop_token());
+    return StaysHeld("key", kBriefly);
+  };
+  EXPECT_TRUE(process->RunUnderLock("key", {}, work).value());
+  EXPECT_TRUE(end.get().ok());
+}
+
 TEST_P(EndingTest, ALockThatTheLibraryRenewsStaysRenewedWhenConverted) {
   const Owned process = StartProcess();
   WorkQueue queue(process.get(), "queue");
