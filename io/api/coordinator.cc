@@ -1,5 +1,6 @@
 #include "io/api/coordinator.h"
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <memory>
@@ -129,12 +130,18 @@ absl::Status Coordinator::Convert(HeldLock& lock, TimeSpan ttl,
   if (!absl::c_linear_search(options.holding, lock.token())) {
     options.holding.push_back(lock.token());
   }
-  options.renew |= lock.grant_->keeps_renewal();
+  const auto renewal = lock.grant_->implied_renewal();
+  if (renewal.has_value() && !options.renew) {
+    options.renew = true;
+    options.must_progress |= renewal->must_progress;
+    options.max_hold = std::max<absl::Duration>(
+        ttl, std::min<absl::Duration>(options.max_hold, renewal->max_hold));
+  }
   absl::StatusOr<HeldLock> converted =
       Lock(lock.key(), ttl, std::move(options));
   if (!converted.ok()) return converted.status();
   if (lock.grant_->keeps_values()) converted->KeepValues();
-  if (lock.grant_->keeps_renewal()) converted->grant_->KeepRenewal();
+  if (renewal.has_value()) converted->grant_->set_implied_renewal(*renewal);
   lock = *std::move(converted);
   return absl::OkStatus();
 }

@@ -67,8 +67,9 @@ class Coordinator : public AsyncCoordinator {
   // another mode. Nobody comes in between: it asks with `lock` among
   // LockOptions::holding, and releases `lock` once it has the new grant. That
   // has its own token, lease and stop_token(), and only the keys of `options`.
-  // A lock of RunUnderLock() or WorkQueue::Claim() stays renewed. No other
-  // option carries over.
+  // Without `renew`, a lock of RunUnderLock() or WorkQueue::Claim() stays
+  // renewed as it was, and its `max_hold` counts anew. No other option carries
+  // over.
   // Errors: those of Lock(); then `lock` is as it was.
   absl::Status Convert(HeldLock& lock, TimeSpan ttl, LockOptions options);
 
@@ -138,8 +139,10 @@ template <typename Fn>
 RunResult<Fn> Coordinator::RunUnderLock(absl::string_view key, TimeSpan ttl,
                                         LockOptions options, Fn fn) {
   options.renew = true;
+  const Grant::ImpliedRenewal renewal = {options.max_hold, options.must_progress};
   absl::StatusOr<HeldLock> lock = Lock(key, ttl, std::move(options));
   if (!lock.ok()) return lock.status();
+  lock->grant_->set_implied_renewal(renewal);
   const WorkScope work(*lock);
   if (!work.status().ok()) return work.status();
   // A release that fails is one that comes later, by the end of the lease.

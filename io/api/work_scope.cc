@@ -64,7 +64,6 @@ WorkScope::WorkScope(std::shared_ptr<LockService> service)
 // Other threads can read the scope once it has been added.
 WorkScope::WorkScope(const HeldLock& lock)
     : service_(lock.service_), lock_(&lock) {
-  lock.grant_->KeepRenewal();
   if (!Begin(lock)) status_ = MemberIsEnding();
   service_->work().AddScope(thread_, this);
 }

@@ -58,7 +58,7 @@ absl::StatusOr<HeldLock> WorkQueue::Claim(TimeSpan wait, std::stop_token stop) {
       if (!lock.ok()) return lock.status();
       if (lock->value().empty()) continue;  // finished since the list was read
       lock->KeepValues();
-      lock->grant_->KeepRenewal();
+      lock->grant_->set_implied_renewal({});
       claimed = *std::move(lock);
       return true;
     }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <thread>
@@ -122,9 +123,14 @@ class Grant {
   // From now on every value that the holder writes stays.
   void KeepValues() { keeps_values_ = true; }
   bool keeps_values() const { return keeps_values_; }
-  // The library, and not the holder, has asked for its renewal.
-  void KeepRenewal() { keeps_renewal_ = true; }
-  bool keeps_renewal() const { return keeps_renewal_; }
+  // The bounds of a renewal for which the library has asked, and not the holder.
+  struct ImpliedRenewal {
+    absl::Duration max_hold = absl::InfiniteDuration();
+    bool must_progress = false;
+  };
+  // REQUIRES: the holder does not have the lock yet.
+  void set_implied_renewal(ImpliedRenewal bounds) { implied_renewal_ = bounds; }
+  const std::optional<ImpliedRenewal>& implied_renewal() const { return implied_renewal_; }
 
   void NoteProgress() { has_progress_.store(true, std::memory_order_relaxed); }
   // Whether it may be renewed by itself now. Takes the progress for that.
@@ -184,7 +190,7 @@ class Grant {
 
   std::atomic<bool> has_stop_{false};  // stop_ has state
   std::atomic<bool> keeps_values_{false};
-  std::atomic<bool> keeps_renewal_{false};
+  std::optional<ImpliedRenewal> implied_renewal_;
 
   mutable absl::Mutex mutex_;
   std::string loss_text_ ABSL_GUARDED_BY(mutex_);

@@ -189,6 +189,17 @@ TEST_P(EndingTest, ALockThatTheLibraryRenewsStaysRenewedWhenConverted) {
   EXPECT_TRUE(process->RunUnderLock("key", {}, work).value());
 }
 
+TEST_P(EndingTest, AConversionKeepsTheBoundsOfTheRenewal) {
+  const Owned process = StartProcess();
+  const auto hang = [&](HeldLock& lock) {
+    EXPECT_TRUE(process->Convert(lock, kTtl, {}).ok());
+    return StaysHeld("key", LongWait());
+  };
+  for (const LockOptions& bound :
+       {LockOptions{.max_hold = kTtl}, LockOptions{.must_progress = true}})
+    EXPECT_FALSE(process->RunUnderLock("key", kTtl, bound, hang).value());
+}
+
 TEST_P(EndingTest, AConvertedLockStillKeepsItsValues) {
   const Owned process = StartProcess();
   HeldLock lock = process->Lock("key", LongTtl()).value();
