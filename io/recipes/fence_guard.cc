@@ -36,8 +36,8 @@ absl::Status FenceGuard::Write(FencingToken token,
                                absl::FunctionRef<absl::Status()> write) {
   if (token.IsNone()) return absl::InvalidArgumentError("a token is required");
   const absl::MutexLock lock(&mutex_);
-  if (!path_.empty()) return WriteInFile(token, write);
   if (token < highest_) return TooLate(token, highest_);
+  if (!path_.empty()) return WriteInFile(token, write);
   highest_ = token;
   return write();
 }

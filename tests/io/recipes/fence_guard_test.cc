@@ -60,6 +60,13 @@ TEST_F(FenceGuardTest, AFileRemembersForAll) {
   EXPECT_TRUE(Write(another, FencingToken::kMax).ok());
 }
 
+TEST_F(FenceGuardTest, AGuardRemembersWhatItsFileHasLost) {
+  FenceGuard guard(path_);
+  EXPECT_TRUE(Write(guard, 5).ok());
+  ASSERT_EQ(unlink(path_.c_str()), 0);
+  EXPECT_TRUE(absl::IsFailedPrecondition(Write(guard, 4)));
+}
+
 // It lives on, with all that was open when it was forked.
 TEST_F(FenceGuardTest, AChildOfForkKeepsNobodyOut) {
   FenceGuard guard(path_);
