@@ -115,6 +115,12 @@ class RunsTest(CronTest):
         self.cron("@every 100ms", "./work; true", "--time-limit=500ms", "--grace=1s")
         self.assertEqual(self.await_lines("runs", 2)[1], "1")
 
+    def test_a_run_that_another_process_signals_lasts_until_its_program_has_ended(self):
+        # The clean-up outlasts several ticks.
+        self.program("work", "trap '' TERM; echo start >> runs; kill 0; sleep 1; echo end >> runs")
+        self.cron("@every 100ms", "./work; true")
+        self.assertEqual(self.await_lines("runs", 3)[:3], ["start", "end", "start"])
+
     def test_a_time_limit_ends_leftovers(self):
         self.cron("@every 1s", "sleep 600 & echo $! >> runs", "--time-limit=500ms")
         pid = self.await_lines("runs")[0]

@@ -91,7 +91,7 @@ void Watchdog::Turn() {
   if (state_->has_command_ended && (state_->is_lost || !FollowInterruption())) {
     if (state_->is_disarmed && !state_->has_terminated) return Finish();
     HandleLeftovers();
-    if (!state_->has_terminated) state_->has_only_leftovers = true;
+    if (!state_->has_terminated && !OutlivesItsShell()) state_->has_only_leftovers = true;
   }
   if (had_killed || HasPassed(kill_at_)) Kill();
   if (HasPassed(over_at_) && !state_->is_over) {
@@ -259,6 +259,16 @@ bool Watchdog::FollowInterruption() {
     group->SignalGroup(SIGCONT);
   }
   return !groups.empty();
+}
+
+// The orphans of a crash may never end, so only a request to stop counts.
+bool Watchdog::OutlivesItsShell() const {
+  const int status = state_->wait_status;
+  if (state_->is_interrupted || !WIFSIGNALED(status)) return false;
+  const int signal = WTERMSIG(status);
+  const bool is_request = signal == SIGTERM || signal == SIGINT ||
+                          signal == SIGHUP || signal == SIGQUIT;
+  return is_request && !job_.GroupsOfChildren(state_->command).empty();
 }
 
 void Watchdog::HandleLeftovers() {

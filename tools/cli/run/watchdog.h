@@ -130,6 +130,8 @@ class Watchdog {
   void EndAtLimit();
   // Returns whether any interrupted process remains.
   bool FollowInterruption();
+  // Whether somebody else has signalled the command, and its work goes on.
+  bool OutlivesItsShell() const;
   void HandleLeftovers();
   void Terminate();
   void KillAfter(absl::Duration grace);
