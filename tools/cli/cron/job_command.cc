@@ -3,8 +3,19 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/checksum.h"
+#include "tools/cli/cron/account.h"
 
 namespace cachalot::tools {
+namespace {
+
+// It is looked up once, because that can block. Empty if the user has no name.
+const std::string& OwnUser() {
+  static const auto* const name =
+      new std::string(Account::Find("").value_or(Account()).name);
+  return *name;
+}
+
+}  // namespace
 
 std::vector<std::string> JobCommand::Arguments() const {
   if (!line.has_value()) return words;
@@ -12,8 +23,9 @@ std::vector<std::string> JobCommand::Arguments() const {
 }
 
 uint64_t JobCommand::Hash() const {
-  if (!line.has_value()) return Checksum(absl::StrJoin(words, "\n"));
-  return Checksum(absl::StrCat(line->user, "\n", line->command, "\n",
+  if (!line.has_value()) return Checksum(absl::StrCat(OwnUser(), "\n", absl::StrJoin(words, "\n")));
+  const std::string& user = line->user.empty() ? OwnUser() : line->user;
+  return Checksum(absl::StrCat(user, "\n", line->command, "\n",
                                line->input, "\n", line->variables.hash()));
 }
 

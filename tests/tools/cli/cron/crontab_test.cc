@@ -5,6 +5,8 @@
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tools/cli/cron/account.h"
+#include "tools/cli/cron/job_command.h"
 
 namespace cachalot::tools {
 namespace {
@@ -14,6 +16,15 @@ Crontab::Job ParseOnlyJob(const std::string& text) {
   EXPECT_TRUE(crontab.problems.empty()) << crontab.problems.at(0).text;
   EXPECT_EQ(crontab.jobs.size(), 1U);
   return crontab.jobs.at(0);
+}
+
+TEST(CrontabTest, AJobWithoutAUserIsComparedAsOneOfItsRunnersUser) {
+  JobCommand command = {.line = ParseOnlyJob("# cachalot: a\n@daily true\n")};
+  const auto hash = command.Hash();
+  command.line->user = Account::Find("").value_or(Account()).name;
+  EXPECT_EQ(command.Hash(), hash);
+  command.line->user += "-other";
+  EXPECT_NE(command.Hash(), hash);
 }
 
 TEST(CrontabTest, ReadsAFileAsPeopleKeepIt) {
