@@ -239,7 +239,8 @@ FastInstant AgentChooser::FailingAt(const Needs& needs) const {
   const Link* const link = active();
   if (link == nullptr) return FastInstant();
   const FastInstant silent_at = SilentAt(*link, needs);
-  if (!has_alternatives() || needs.member != NodeId()) return silent_at;
+  const bool may_move = has_alternatives() || link->facts.is_name;
+  if (!may_move || needs.member != NodeId()) return silent_at;
   const absl::Duration patience = Patience(needs);
   // An agent that leaves, or was never ready, gets no patience.
   const FastInstant unready_at = link->unready_since == FastInstant()

@@ -10,15 +10,23 @@ namespace cachalot {
 AgentAddress::AgentAddress(std::string name, HostLookup lookup)
     : name_(std::move(name)), lookup_(std::move(lookup)) {}
 
-std::optional<absl::StatusOr<Address>> AgentAddress::Next() {
-  const auto resolve = [name = name_, lookup = lookup_] {
-    return Resolve(name, EmptyHost::kThisMachine, lookup);
-  };
+bool AgentAddress::is_name() const {
   const absl::StatusOr<HostPort> parsed = ParseHostPort(name_);
-  const bool needs_lookup = parsed.ok() && !parsed->literal.has_value();
-  auto resolved = needs_lookup ? resolving_.Take() : resolve();
+  return parsed.ok() && !parsed->literal.has_value();
+}
+
+void AgentAddress::Prefetch() {
+  if (!is_name()) return;
+  resolving_.Start([name = name_, lookup = lookup_] {
+    return Resolve(name, EmptyHost::kThisMachine, lookup);
+  });
+}
+
+std::optional<absl::StatusOr<Address>> AgentAddress::Next() {
+  auto resolved = is_name() ? resolving_.Take()
+                            : Resolve(name_, EmptyHost::kThisMachine, lookup_);
   if (!resolved.has_value()) {
-    resolving_.Start(resolve);
+    Prefetch();
   } else if (resolved->ok()) {
     known_ = **std::move(resolved);
   } else if (known_.empty()) {

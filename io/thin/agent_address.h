@@ -23,6 +23,9 @@ class AgentAddress {
   // Nothing while the first lookup is under way.
   // Errors: those of Resolve(), if no lookup has succeeded.
   std::optional<absl::StatusOr<Address>> Next();
+  // Begins a lookup, so that a later failure of the name server does no harm.
+  void Prefetch();
+  bool is_name() const;
   size_t count() const { return known_.size(); }
 
  private:

@@ -1,6 +1,8 @@
 #ifndef IO_THIN_BACKGROUND_H_
 #define IO_THIN_BACKGROUND_H_
 
+#include <unistd.h>
+
 #include <chrono>
 #include <functional>
 #include <future>
@@ -22,9 +24,9 @@ template <typename Result>
 class Background {
  public:
   // Does nothing while earlier work is under way. That is given up after a
-  // while: it may hang, and a child of fork() does not have its thread.
+  // while, because it may hang, and in a child of fork(), which lacks its thread.
   void Start(std::function<Result()> work) {
-    if (result_.valid() && !patience_.has_passed()) return;
+    if (result_.valid() && !patience_.has_passed() && process_ == getpid()) return;
     const auto promise = std::make_shared<std::promise<Result>>();
     std::future<Result> result = promise->get_future();
     absl::StatusOr<std::thread> thread = StartQuietThread(
@@ -32,6 +34,7 @@ class Background {
     if (!thread.ok()) return;
     thread->detach();
     result_ = std::move(result);
+    process_ = getpid();
     patience_ = WaitDeadline::After(absl::Seconds(30));
   }
 
@@ -46,6 +49,7 @@ class Background {
 
  private:
   std::future<Result> result_;
+  pid_t process_ = 0;  // that has the thread
   WaitDeadline patience_ = WaitDeadline::Never();
 };
 

@@ -16,7 +16,7 @@ Dialer::Dialer(Agents agents)
   bool has_remote = false;
   for (size_t agent = 0; agent < agents_.size(); ++agent) {
     if (!agents_.IsRemote(agent)) continue;
-    addresses_[agent].emplace(agents_.name(agent), LookUpHost);
+    addresses_[agent].emplace(agents_.name(agent), LookUpHost).Prefetch();
     has_remote = true;
   }
   if (has_remote) security_ = Agents::LoadSecurity(agents_.certificates());
@@ -56,7 +56,7 @@ std::optional<absl::StatusOr<Dialer::Dialed>> Dialer::Dial(size_t agent) {
   const Caller caller =
       Caller::OfCertificate((*security_)->certificates()->own().name);
   return Dialed{*std::move(client),
-                {.addresses = addresses->count(), .caller = caller.name()}};
+                {.addresses = addresses->count(), .caller = caller.name(), .is_name = addresses->is_name()}};
 }
 
 }  // namespace cachalot

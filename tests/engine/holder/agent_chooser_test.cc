@@ -105,6 +105,14 @@ TEST_F(AgentChooserTest, TriesEachAddressOfANameInOneRound) {
   EXPECT_EQ(Run(99), "dial0@50 dial0@50 dial0@50");
 }
 
+TEST_F(AgentChooserTest, DialsANameAgainWhileItsOnlyAgentIsNotReady) {
+  for (const bool is_name : {false, true}) {
+    chooser_ = AgentChooser(1);
+    Reach(Agent(1, /*is_ready=*/false), {.is_name = is_name});
+    EXPECT_EQ(Run(50), is_name ? "dial0@0" : "");
+  }
+}
+
 TEST_F(AgentChooserTest, AttemptsThatHangOverlapAndGetEverMoreTime) {
   chooser_ = AgentChooser(1);
   EXPECT_EQ(Run(4000),

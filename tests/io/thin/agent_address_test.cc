@@ -82,6 +82,14 @@ TEST_F(AgentAddressTest, TriesEachAddressOfANameInTurn) {
   EXPECT_EQ(Next(), At("10.0.0.1:7947"));
 }
 
+TEST_F(AgentAddressTest, KnowsASpareAgentBeforeTheNameServerFails) {
+  Publish({At("10.0.0.2:1")});
+  agent_.Prefetch();
+  ASSERT_TRUE(Eventually([&] { return lookups() == 1; }));
+  Publish({});
+  EXPECT_TRUE(Eventually([&] { return Next() == At("10.0.0.2:7947"); }));
+}
+
 TEST_F(AgentAddressTest, KeepsItsAgentIfTheNameServerFails) {
   Learn("10.0.0.2");
   Publish({});
