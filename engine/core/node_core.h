@@ -166,8 +166,7 @@ struct NodeCore {
   std::optional<ClusterEnded> ended;
   // What this cluster has replaced, as far as this node knows (B17).
   std::vector<Predecessor> predecessors;
-  LogEnd offered;  // PushPull::offered, as of the last step
-  std::vector<Predecessor> before_offered;  // the clusters before that log's
+  ValueOffer offered;  // PushPull::offered, as of the last step
   // It leads, but may neither propose commands nor answer reads yet (B18).
   bool is_returning = false;
   Turn turn;

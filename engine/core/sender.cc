@@ -66,7 +66,7 @@ void Sender::Send(NodeCore& core, const Witness& witness, Actions& actions,
   }
   if (auto* list = std::get_if<PushPull>(&outgoing.message)) {
     list->cluster_name = core.options.cluster;
-    list->predecessors = core.identity.cluster.IsNone() ? core.before_offered : core.predecessors;
+    list->predecessors = core.predecessors;
     list->offered = core.offered;
     list->is_newcomer = list->is_led && core.MayBeNewcomer();
     list->has_opened = list->is_led && !core.IsClosed();

@@ -71,18 +71,6 @@ bool RepeatsRestore(const NodeCore& core, const Backup& backup,
          IsRestoreOver(core.table(), backup, source);
 }
 
-// The clusters that had ended before that of `log` began.
-std::vector<Predecessor> FindClustersBefore(const LogEnd& log,
-                                            const Memory& memory) {
-  std::vector<Predecessor> clusters;
-  if (log.cluster.IsNone() || log.cluster != memory.cluster) return clusters;
-  for (const PastCluster& past : memory.past) {
-    if (past.cluster != log.cluster && (past.is_lost || past.is_over))
-      clusters.push_back({past.cluster});
-  }
-  return clusters;
-}
-
 RestoreValues PartOf(const NodeCore& core, const Backup& backup,
                      uint64_t source, uint32_t first) {
   const absl::Time now =
@@ -121,9 +109,16 @@ void ValueRestore::KeepOwnValues(NodeCore& core, Metadata& metadata,
   if (use != Backup::Use::kOrdered && !core.options.keeps_log) return;
   const bool had_values = has_values();
   if (!had_values && core.consensus.last_index() == LogIndex()) return;
-  salvage_.TakeLog(core.replica.TableAtEndOf(core.consensus),
-                   core.consensus.log().last_term(), metadata.ForBackup(core),
-                   use);
+  const LockTable table = core.replica.TableAtEndOf(core.consensus);
+  const Term term = core.consensus.log().last_term();
+  salvage_.TakeLog(table, term, metadata.ForBackup(core), use);
+  exchange_.Withdraw();
+  // A table that has never opened may just not have got its values.
+  const bool has_opened = table.opens_at() < table.time();
+  if (!has_values() && has_opened && use == Backup::Use::kSalvaged) {
+    exchange_.Offer({core.identity.cluster, term, table.applied()},
+                    metadata.memory(), /*is_empty=*/true);
+  }
   if (!had_values && !has_values()) return;
   // An old copy that has been in service may have writes that its cluster
   // lacks.
@@ -135,7 +130,7 @@ void ValueRestore::KeepOwnValues(NodeCore& core, Metadata& metadata,
 }
 
 bool ValueRestore::Offers(const NodeCore& core) const {
-  if (!has_values()) return false;
+  if (!has_values() || is_erased_) return false;
   const Backup& pending = *salvage_.pending;
   const uint64_t source = core.table().restore().source;
   return pending.use != Backup::Use::kOutdated &&
@@ -144,25 +139,20 @@ bool ValueRestore::Offers(const NodeCore& core) const {
 }
 
 bool ValueRestore::ExpectsValues(const NodeCore& core) const {
-  return Offers(core) || has_heard_offer_;
+  return Offers(core) || exchange_.expects_values();
 }
 
-void ValueRestore::HearOffer(const NodeCore& core, const PushPull& list) {
-  if (core.phase != Phase::kSeeking) return;
-  has_heard_offer_ |= !list.offered.cluster.IsNone();
-  if (!has_values()) return;
+void ValueRestore::HearOffer(const NodeCore& core, const ValueOffer& offer) {
+  exchange_.Hear(core, offer);
+  if (!has_values() || core.table().restore().source != 0) return;
   const Backup& pending = *salvage_.pending;
+  const bool is_automatic = core.MayRecover() && core.phase == Phase::kSeeking;
   const bool is_chosen =
       core.options.force_bootstrap ||
-      (pending.use == Backup::Use::kOrdered && !core.MayRecover());
-  const bool is_of_successor =
-      absl::c_any_of(list.predecessors, [&](const Predecessor& before) {
-        return before.cluster == pending.memory.cluster;
-      });
-  const bool is_later = list.offered.Supersedes(pending.log_end()) ||
-                        (is_of_successor && !IsOrderedRestore(pending));
-  if (!is_chosen && is_later)
-    is_superseded_ = true;
+      (pending.use == Backup::Use::kOrdered && !is_automatic);
+  if (is_chosen || !offer.Supersedes(pending.log_end())) return;
+  is_superseded_ = true;
+  is_erased_ |= offer.is_empty;
 }
 
 // The table takes the first source, so the better sources begin earlier.
@@ -197,12 +187,12 @@ bool ValueRestore::HasCaughtUp(const NodeCore& core) {
 
 void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
                         RequestRouter& router) {
-  core.offered = core.phase == Phase::kSeeking && Offers(core)
-                     ? salvage_.pending->log_end()
-                     : LogEnd();
-  core.before_offered = FindClustersBefore(core.offered, metadata.memory());
-  if (core.table().restore().source != 0 || core.client.has_session())
-    has_heard_offer_ = false;
+  if (Offers(core)) {
+    exchange_.Offer(salvage_.pending->log_end(), metadata.memory(), /*is_empty=*/false);
+  } else if (has_values()) {
+    exchange_.Withdraw();
+  }
+  exchange_.Fire(core);
   if (!has_values()) return;
   const SlowInstant retry_at = std::exchange(next_send_, SlowInstant::Never());
   const bool has_caught_up = HasCaughtUp(core);
@@ -270,7 +260,7 @@ void ValueRestore::Finish(NodeCore& core, Metadata& metadata) {
 void ValueRestore::Save(NodeCore& core, Metadata& metadata) {
   if (!core.options.memory.has_value()) salvage_.orphans.clear();
   source_ = 0;
-  is_superseded_ = false;
+  is_superseded_ = is_erased_ = false;
   next_send_ = served_since_ = SlowInstant::Never();
   is_saved_ = false;
   metadata.Save(core);

@@ -1,12 +1,14 @@
 #ifndef ENGINE_LIFECYCLE_VALUE_RESTORE_H_
 #define ENGINE_LIFECYCLE_VALUE_RESTORE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
 #include "engine/base/boxed.h"
 #include "engine/core/node_core.h"
 #include "engine/lifecycle/metadata.h"
+#include "engine/lifecycle/offer_exchange.h"
 #include "engine/lifecycle/salvage.h"
 #include "engine/requests/request_router.h"
 #include "engine/types/backup.h"
@@ -28,14 +30,13 @@ class ValueRestore {
   // To be called before the node gives up its log. A log in memory counts only
   // with kOrdered.
   void KeepOwnValues(NodeCore& core, Metadata& metadata, Backup::Use use);
-  // Another process may offer the values of a log. Not to be called at a
-  // node that an operator has told to recover.
-  void HearOffer(const NodeCore& core, const PushPull& list);
+  // Not to be called while the node bootstraps by an operator's order.
+  void HearOffer(const NodeCore& core, const ValueOffer& offer);
   // To be called after each step: sends the next part when it is due.
   void Fire(NodeCore& core, Metadata& metadata, RequestRouter& router);
   // Adds to an order to save what no earlier order has carried.
   void AddTo(StateChange& change);
-  SlowInstant NextDeadline() const { return next_send_; }
+  SlowInstant NextDeadline() const { return std::min(next_send_, exchange_.NextDeadline()); }
 
   bool has_values() const { return salvage_.pending != nullptr; }
   // Whether they are meant for the node's cluster.
@@ -59,8 +60,9 @@ class ValueRestore {
   // Since when the node has had a session without receiving the log.
   SlowInstant served_since_ = SlowInstant::Never();
   bool is_saved_ = true;
-  bool has_heard_offer_ = false;  // and the cluster has taken none yet
-  bool is_superseded_ = false;    // another process offers a later log
+  OfferExchange exchange_;
+  bool is_superseded_ = false;  // another process offers a later log
+  bool is_erased_ = false;  // a later log has no values
   uint32_t sent_from_ = 0;        // RestoreValues::first of the last part
   SlowInstant next_send_ = SlowInstant::Never();  // if that part is lost
 };

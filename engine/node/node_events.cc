@@ -283,7 +283,7 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
         if (bootstrap_.MeetFounder(core_, metadata_, envelope, *list)) {
           recovery_.HearSurvivor(core_, envelope.from, *list);
         }
-        if (bootstrap_.seeks_freely()) restore_.HearOffer(core_, *list);
+        if (bootstrap_.seeks_freely()) restore_.HearOffer(core_, list->offered);
         bootstrap_.AnswerSeeker(core_, metadata_, envelope, *list, origin);
       }
       return true;
@@ -338,9 +338,9 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
           [&](PushPull&& m) {
             resolver_.NoteMemberAt(origin.claimed);
             return_check_.OnIntroduction(core_, from, origin);
-            for (const Predecessor& lost : m.predecessors) {
-              if (!envelope.cluster.IsNone()) core_.AddPredecessor(lost);
-            }
+            for (const Predecessor& lost : m.predecessors)
+              core_.AddPredecessor(lost);
+            if (core_.phase == Phase::kMember) restore_.HearOffer(core_, m.offered);
             if (m.sought == core_.identity.cluster &&
                 core_.phase == Phase::kMember) {
               std::optional<PushPull> answer =

@@ -95,6 +95,21 @@ struct Predecessor {
   friend bool operator==(const Predecessor&, const Predecessor&) = default;
 };
 
+// A log whose values a new cluster can take (engine/birth/README.md, B15).
+struct ValueOffer {
+  LogEnd end;  // without a cluster: there is no offer
+  // Those that had ended before the log's began. At most Memory::kPastMax.
+  std::vector<ClusterId> earlier_clusters;
+  bool is_empty = false;  // the log has been in service, and has no values
+
+  bool Supersedes(const LogEnd& other) const {
+    return end.Supersedes(other) ||
+           (other.index != LogIndex() &&
+            std::ranges::count(earlier_clusters, other.cluster) > 0);
+  }
+  friend bool operator==(const ValueOffer&, const ValueOffer&) = default;
+};
+
 // The whole list of members, on a stream. The only message that is also
 // exchanged with strangers: with it a node without a cluster introduces itself
 // to a seed, and members of two clusters learn of each other.
@@ -134,10 +149,8 @@ struct PushPull {
   bool has_opened = false;
   // To a member of another cluster: ClusterUse::Stake::kProtected.
   bool is_protected = false;
-  // Of the sender's cluster, or else of the cluster of `offered`.
   std::vector<Predecessor> predecessors;  // at most Memory::kPastMax
-  // Of a sender without a cluster: the log whose values it offers to the next.
-  LogEnd offered;
+  ValueOffer offered;  // the sender's own; of a leader, the best that it knows
   std::vector<MemberFact> members;
   std::string cluster_name;  // the sender's NodeOptions::cluster
 

@@ -408,9 +408,13 @@ mutants(
         "//tests/engine/node:salvage_test": {
             "//engine/locks:restore_progress.cc": ["salvage_enters_an_open_table"],
             "//engine/lifecycle:bootstrap.cc": ["backup_proves_a_loss"],
+            "//engine/lifecycle:offer_exchange.cc": [
+                "leader_hides_the_best_offer",
+                "lost_cluster_restores_first",
+            ],
             "//engine/lifecycle:salvage.cc": ["older_values_stay_pending"],
             "//engine/lifecycle:value_restore.cc": [
-                "lost_cluster_restores_first",
+                "erased_value_returns",
                 "stale_founder_restores_first",
                 "values_kept_only_in_memory",
             ],

@@ -159,11 +159,12 @@ TEST_F(StaleSurvivorTest, AForcedBootstrapWithoutValuesKeepsOthersOut) {
   EXPECT_THAT(OrphansOf(1), IsEmpty());
 }
 
-TEST_F(SalvageTest, FoundersPreferTheValuesOfALaterCluster) {
-  for (const int stale : {2, 3}) {
-    const int current = 5 - stale;
-    cluster_ = TestCluster();
-    for (int node = 1; node <= 3; ++node) {
+class StaleFounderTest : public SalvageTest {
+ protected:
+  // Nodes 1 to 3 are the founders.
+  void StartWithOldValue(int members, uint64_t seed) {
+    cluster_ = TestCluster(seed);
+    for (int node = 1; node <= members; ++node) {
       edits_[node] = [](NodeOptions& options) {
         options.is_own_seed = false;
         options.founders = {"n1", "n2", "n3"};
@@ -172,19 +173,47 @@ TEST_F(SalvageTest, FoundersPreferTheValuesOfALaterCluster) {
         std::erase(options.seeds, options.address);
       };
     }
-    StartMembers(3);
+    StartMembers(members);
     Store(1, "k", "old");
+  }
+  void RestartWithoutLog(int node) {
+    StartWith(node, {.memory = *cluster_.FindMemory(node)});
+  }
+};
+
+TEST_F(StaleFounderTest, FoundersPreferTheValuesOfALaterCluster) {
+  for (const std::string last_write : {"new", ""}) {
+  for (const int stale : {2, 3}) {
+    const int current = 5 - stale;
+    StartWithOldValue(3, /*seed=*/1);
     Lose({2, 3});
     cluster_.Deliver(1, RecoveryOrdered());
     Restart(current);
-    Store(1, "k", "new");
+    Store(1, "k", last_write);
     cluster_.Run(absl::Seconds(5));
     cluster_.Kill(1);
     Restart(stale);
     cluster_.Run(absl::Seconds(2));
-    StartWith(1, {.memory = *cluster_.FindMemory(1)});
-    cluster_.Run(absl::Minutes(3));
-    EXPECT_EQ(ValueOf(current, "k"), "new") << stale;
+    RestartWithoutLog(1);
+    EXPECT_EQ(ValueOf(current, "k"), last_write) << stale;
+    EXPECT_THAT(OrphansOf(stale), ElementsAre("k=old"));
+  }
+  }
+}
+
+TEST_F(StaleFounderTest, AStaleFounderYieldsToAMemberThatItHasNotMet) {
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    StartWithOldValue(4, seed);
+    Lose({3});
+    Store(1, "k", "new");
+    Lose({1, 2});
+    cluster_.filter = [](int from, const Address& to, const std::string&) {
+      return from < 3 || to != TestCluster::AddressOf(7 - from);
+    };
+    RestartWithoutLog(1);
+    RestartWithoutLog(2);
+    Restart(3);
+    EXPECT_EQ(ValueOf(1, "k"), "new") << seed;
   }
 }
 

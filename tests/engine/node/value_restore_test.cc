@@ -124,7 +124,7 @@ TEST_F(ValueRestoreTest, CancelsATriggerThatMayHaveRun) {
 TEST_F(ValueRestoreTest, WaitsForValuesThatAnotherFounderHasOffered) {
   restore_.HearOffer(core_, {});
   EXPECT_FALSE(restore_.ExpectsValues(core_));
-  restore_.HearOffer(core_, {.offered = {kForeign, Term(1), LogIndex(5)}});
+  restore_.HearOffer(core_, {.end = {kForeign, Term(1), LogIndex(5)}});
   Lead({}, {.features = kAllFeatures});
   Sends();
   EXPECT_TRUE(restore_.ExpectsValues(core_) && restore_.DelaysReads(core_));
