@@ -145,6 +145,17 @@ check("all names are resolved at the first use, and remembered", (folder, t) =>
     });
   }));
 
+check("each address has its turn although the name server rotates them", (folder, t) =>
+  withAgent(folder, async ({ agents, pki }) => {
+    const { cut, port } = await relay(t, agents.split(":").reverse(), 0, "127.0.0.1");
+    const { lookup } = dns;
+    t.after(() => { dns.lookup = lookup; });
+    const found = [{ address: "127.0.0.1" }, { address: "127.0.0.2" }];
+    let lookups = 0;
+    dns.lookup = async () => lookups++ % 2 ? [...found].reverse() : found;
+    await expectReconnection({ agents: `one.test:${port}`, cert: pki }, cut);
+  }));
+
 check("the default is the first socket with an agent, and then only that one", (folder, t) =>
   withAgent(folder, async ({ socket }) => {
     assert.deepEqual(defaultSockets(0, "/root"), ["/run/cachalot/7946.sock"]);

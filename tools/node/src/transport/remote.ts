@@ -9,7 +9,7 @@ import { Stream } from "./stream.js";
 
 /** An agent at HOST:PORT, which is dialed at each of its addresses in turn. */
 export class RemoteAgent implements Agent {
-  private addresses?: string[];
+  private addresses: string[] = [];
   private lookup?: Promise<string[]>;
   private attempts = 0;
 
@@ -33,7 +33,7 @@ export class RemoteAgent implements Agent {
     const { check, ...options } = this.credentials.load();
     // A lookup queues in the thread pool and can fail, so only the first is awaited.
     this.prepare();
-    const addresses = this.addresses ?? await this.resolve();
+    const addresses = this.addresses.length > 0 ? this.addresses : await this.resolve();
     const socket = connect({
       ...options, port,
       host: addresses[this.attempts++ % addresses.length],
@@ -46,7 +46,13 @@ export class RemoteAgent implements Agent {
 
   private resolve(): Promise<string[]> {
     return this.lookup ??= lookup(this.host, { all: true })
-      .then((found) => this.addresses = found.map(({ address }) => address))
+      .then((found) => this.remember(found.map(({ address }) => address)))
       .finally(() => { this.lookup = undefined; });
+  }
+
+  private remember(found: string[]): string[] {
+    // A name server may change their order each time.
+    if ([...found].sort().join() !== [...this.addresses].sort().join()) this.addresses = found;
+    return this.addresses;
   }
 }

@@ -33,6 +33,17 @@ final class AddressTest {
   }
 
   @Test
+  void addressesTakeTurnsAlthoughTheNameServerRotatesThem() throws Exception {
+    InetAddress one = InetAddress.getByName("127.0.0.1");
+    InetAddress two = InetAddress.getByName("127.0.0.2");
+    Resolver resolver = new Resolver(() -> nameServer.call());
+    nameServer = () -> List.of(one, two);
+    assertEquals(List.of(one, two), resolver.next());
+    nameServer = () -> List.of(two, one);
+    assertEquals(List.of(two, one), resolver.next());
+  }
+
+  @Test
   void theDefaultSocketsAreThoseOfTheUserAndThenRoots() {
     assertEquals("[/run/cachalot/7946.sock]", LocalEndpoint.defaultPaths(0, "/root").toString());
     assertEquals(

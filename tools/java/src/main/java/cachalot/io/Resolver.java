@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -46,7 +47,11 @@ final class Resolver {
   private synchronized FutureTask<Void> refresh() {
     if (pending == null || pending.isDone()) {
       FutureTask<Void> task = new FutureTask<>(() -> {
-        known = lookUp.call();
+        List<InetAddress> found = lookUp.call();
+        // A name server may change their order each time.
+        if (!Set.copyOf(found).equals(Set.copyOf(known))) {
+          known = found;
+        }
         return null;
       });
       Threads.create("cachalot-resolve", task).start();
