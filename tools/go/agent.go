@@ -136,15 +136,29 @@ func (a *agent) nextAddress(ctx context.Context) (address string, count int, err
 		a.mutex.Unlock()
 		err = a.lookUp(ctx)
 		a.mutex.Lock()
-	} else if !a.isLookingUp {
-		a.isLookingUp = true
-		go func() { _ = a.lookUp(context.Background()) }() // after a failure the known ones remain
+	} else {
+		a.refresh()
 	}
 	if err != nil {
 		return "", 0, err
 	}
 	a.turn++
 	return net.JoinHostPort(a.addresses[(a.turn-1)%len(a.addresses)], a.port), len(a.addresses), nil
+}
+
+// prepare looks the agent's name up in the background, if it has one.
+func (a *agent) prepare() {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	a.refresh()
+}
+
+// refresh needs the mutex.
+func (a *agent) refresh() {
+	if !a.isLocal() && !a.isLookingUp {
+		a.isLookingUp = true
+		go func() { _ = a.lookUp(context.Background()) }() // after a failure the known ones remain
+	}
 }
 
 func (a *agent) lookUp(ctx context.Context) error {

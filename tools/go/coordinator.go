@@ -106,7 +106,14 @@ func (c *Coordinator) use(list string) *Error {
 		names = append(names, a.name)
 	}
 	d := newDriver(names, &c.config)
-	d.open = func(ctx context.Context, link *holder.Link) { go d.serve(ctx, link, agents[link.Agent]) }
+	unprepared := agents[1:]
+	d.open = func(ctx context.Context, link *holder.Link) {
+		for _, a := range unprepared {
+			a.prepare()
+		}
+		unprepared = nil
+		go d.serve(ctx, link, agents[link.Agent])
+	}
 	d.onStop = life.close
 	c.driver = d
 	return nil

@@ -85,6 +85,7 @@ class Driver:
         self.loan: Optional[_loan.Loan] = None
         self._was_called = False
         self._agents = agents
+        self._unprepared = agents[1:]
         self._wires: dict[Link, Optional[Wire]] = {}
         self._dials: dict[Dial, Link] = {}
         self._closings: list[Future] = []
@@ -359,6 +360,8 @@ class Driver:
                 wire.send(requests)
 
     def _open(self, link: Link) -> None:
+        while self._unprepared:
+            self._unprepared.pop().prepare()
         agent = self._agents[link.agent]
         lifeline = self._lifeline[0] if agent.is_local else None
 

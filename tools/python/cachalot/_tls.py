@@ -165,16 +165,20 @@ class RemoteAgent(Agent):
         _check_chain(connection.tls, trust.revoked)
         return connection
 
-    def _find_addresses(self) -> list[Any]:
-        """Known addresses serve at once, so that a slow name server costs no lock."""
-        if not self._addresses:
-            self._look_up()
-        elif not self._is_looking_up:
+    def prepare(self) -> None:
+        if not self._is_looking_up:
             self._is_looking_up = True
             try:
                 start_thread(self._refresh, ())
             except (RuntimeError, MemoryError):  # No thread can be started.
                 self._is_looking_up = False
+
+    def _find_addresses(self) -> list[Any]:
+        """Known addresses serve at once, so that a slow name server costs no lock."""
+        if not self._addresses:
+            self._look_up()
+        else:
+            self.prepare()
         return self._addresses
 
     def _look_up(self) -> None:
@@ -185,7 +189,7 @@ class RemoteAgent(Agent):
 
     def _refresh(self) -> None:
         try:
-            with contextlib.suppress(OSError):
+            with contextlib.suppress(OSError, UnicodeError):
                 self._look_up()
         finally:
             self._is_looking_up = False

@@ -28,6 +28,9 @@ class Agent(abc.ABC):
     def connect(self, dial: Dial) -> Connection:
         """Blocks until the peer is known to be an agent. Raises OSError."""
 
+    def prepare(self) -> None:
+        """Looks its name up in the background, if it has one."""
+
 
 class Dial:
     """One attempt to connect, which another thread can cancel."""

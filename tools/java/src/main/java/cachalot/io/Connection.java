@@ -9,6 +9,9 @@ public interface Connection {
   interface Dialer {
     /** Returns at once, and posts the link's events to the loop. */
     Connection dial(Link link, Loop loop);
+
+    /** Looks the agent's name up in the background, if it has one. */
+    default void prepare() {}
   }
 
   void send(long id, String route, Fields body);

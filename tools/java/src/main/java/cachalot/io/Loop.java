@@ -52,6 +52,7 @@ public final class Loop implements Host {
   private final ReentrantLock afterEnd = new ReentrantLock();
   private final SecureRandom secureRandom = new SecureRandom();
   private Core core;
+  private boolean isPrepared;
   private boolean isClosed;
   /** What the thread has yet to recover from, or null. */
   private volatile Throwable failure;
@@ -250,6 +251,10 @@ public final class Loop implements Host {
 
   @Override
   public void dial(Link link) {
+    if (!isPrepared) {
+      isPrepared = true;
+      agents.stream().skip(1).forEach(Connection.Dialer::prepare);
+    }
     connections.put(link, agents.get(link.agent).dial(link, this));
   }
 

@@ -36,6 +36,11 @@ public final class RemoteEndpoint extends Endpoint {
   }
 
   @Override
+  public void prepare() {
+    resolver.prepare();
+  }
+
+  @Override
   List<InetSocketAddress> addresses() throws IOException {
     return resolver.next().stream()
         .map(each -> new InetSocketAddress(each, address.getPort())).toList();

@@ -2,6 +2,7 @@ package cachalot.io;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -38,6 +39,15 @@ final class Resolver {
       }
     }
     return rotated();
+  }
+
+  void prepare() {
+    try {
+      refresh();
+    } catch (OutOfMemoryError e) {
+      // The process has too many threads. Its present connection may still work.
+      Threads.log(Level.DEBUG, "cannot start a lookup", e);
+    }
   }
 
   int count() {
