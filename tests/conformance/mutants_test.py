@@ -17,7 +17,7 @@ PYTHON = [
     ("1.2", True, "_leases.py", "self.stop(lease, EXPIRED, is_gone=True)", "pass"),
     ("2.1", True, "_acquisition.py", "if self.who is None or (", "if True or ("),
     ("2.4", True, "_channel.py", "max(answer_by, lease_end), finish", "answer_by, finish"),
-    ("3.2", True, "_chooser.py", "link.unready_since + patience, stalled_at", "NEVER"),
+    ("3.2", True, "_chooser.py", "min(link.unready_since + patience, stalled_at)", "NEVER"),
     ("3.4", True, "_chooser.py", "and not may_succeed", "and False"),
     ("3.4", True, "_chooser.py", "if is_used and hello", "if hello"),
     ("5.2", True, "_leases.py", "_BATCH_LOCKS_MAX = 256", "_BATCH_LOCKS_MAX = 1"),

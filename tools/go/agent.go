@@ -27,6 +27,7 @@ type agent struct {
 	mutex       sync.Mutex
 	sockets     []string // the paths to try, if it is local
 	addresses   []string
+	atDial      []string // the addresses at the last dial
 	turn        int
 	isLookingUp bool
 }
@@ -143,6 +144,7 @@ func (a *agent) nextAddress(ctx context.Context) (address string, count int, err
 		return "", 0, err
 	}
 	a.turn++
+	a.atDial = a.addresses
 	return net.JoinHostPort(a.addresses[(a.turn-1)%len(a.addresses)], a.port), len(a.addresses), nil
 }
 
@@ -151,6 +153,20 @@ func (a *agent) prepare() {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
 	a.refresh()
+}
+
+// recount starts a lookup, and counts the addresses that are known or were at the last dial.
+func (a *agent) recount() int {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	a.refresh()
+	all := map[string]bool{}
+	for _, addresses := range [][]string{a.addresses, a.atDial} {
+		for _, each := range addresses {
+			all[each] = true
+		}
+	}
+	return len(all)
 }
 
 // refresh needs the mutex.

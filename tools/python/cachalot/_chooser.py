@@ -18,6 +18,7 @@ _DIAL_PATIENCE = 1.5
 # After all agents have failed. It doubles three times.
 _DIAL_PAUSE = 0.05
 _UNREADY_INTERVAL = 0.1
+_RECOUNT_INTERVAL = 0.4
 # No lock is valid for longer without its cluster.
 VALIDITY_MAX = 60.0
 
@@ -113,6 +114,8 @@ class Chooser:
         self.links: list[Link] = []
         self.active: Optional[Link] = None
         self.was_reached = False
+        # Asks the driver how many addresses the first entry of the list has by now.
+        self.recount: Optional[Callable[[], int]] = None
         self._names = names
         self._timers = timers
         self._on_change = on_change
@@ -125,7 +128,7 @@ class Chooser:
         self._untrusted: set[int] = set()
         self._next_agent = self._failures = self._abandoned = 0
         self._addresses = 1
-        self._dial_at = self._round_trip = 0.0
+        self._dial_at = self._recount_at = self._round_trip = 0.0
 
     def problem(self) -> str:
         """Why there is no agent that is ready, if there is none."""
@@ -197,13 +200,25 @@ class Chooser:
         is_reachable = link is not None and link.unready_since > now < self._silent_at(link)
         pin = self._pin
         pin.unreachable_since = NEVER if is_reachable else min(pin.unreachable_since, now)
+        recount_at = self._look_for_addresses()
         failing_at = self._failing_at()
         if failing_at > now:
             self._dismiss_others()
-            return min(greet_at, failing_at)
+            return min(greet_at, failing_at, recount_at)
         if self._dial_at <= now:
             self._dial()
         return min(greet_at, self._dial_at)
+
+    def _look_for_addresses(self) -> float:
+        """The only name may have gained an address. Returns when to look again."""
+        link, now = self.active, self._timers.now
+        if link is None or self.recount is None or len(self._names) * self._addresses > 1:
+            return NEVER
+        due_at = max(self._unfit_at(link), self._recount_at)
+        if due_at > now:
+            return due_at
+        self._addresses, self._recount_at = self.recount(), now + _RECOUNT_INTERVAL
+        return self._recount_at
 
     def _patience(self) -> float:
         return min(max(self.needs.span / 8, 0.1), 1) + 2 * self._round_trip
@@ -219,10 +234,14 @@ class Chooser:
             return -NEVER
         if self.needs.anchored or len(self._names) * self._addresses == 1:
             return self._silent_at(link)
+        return min(self._silent_at(link), self._unfit_at(link))
+
+    def _unfit_at(self, link: Link) -> float:
+        """From when another member would serve better."""
         patience = self._patience()
         # Slow hellos must leave the time to move a short lease.
         stalled_at = self.needs.stalled_since + min(2 * patience, max(self.needs.span * 3 / 8, 0.2))
-        return min(self._silent_at(link), link.unready_since + patience, stalled_at)
+        return min(link.unready_since + patience, stalled_at)
 
     def _greet(self, link: Link) -> None:
         link.awaits_hello, link.greeted_at = True, self._timers.now

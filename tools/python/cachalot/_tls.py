@@ -148,13 +148,14 @@ class RemoteAgent(Agent):
         self._host, self._port = host.strip("[]") or "localhost", int(port)
         self._credentials = credentials
         self._addresses: list[Any] = []
+        self._addresses_at_dial: list[Any] = []
         self._is_looking_up = False
         self._turns = itertools.count()
 
     def connect(self, dial: Dial) -> Connection:
         trust = self._credentials.load()
         if dial.address is None:
-            addresses = self._find_addresses()
+            addresses = self._addresses_at_dial = self._find_addresses()
             dial.addresses = len(addresses)
             dial.address = addresses[next(self._turns) % len(addresses)]
         family, _, _, _, address = dial.address
@@ -172,6 +173,10 @@ class RemoteAgent(Agent):
                 start_thread(self._refresh, ())
             except (RuntimeError, MemoryError):  # No thread can be started.
                 self._is_looking_up = False
+
+    def recount(self) -> int:
+        self.prepare()
+        return len({*self._addresses, *self._addresses_at_dial})
 
     def _find_addresses(self) -> list[Any]:
         """Known addresses serve at once, so that a slow name server costs no lock."""

@@ -31,6 +31,10 @@ class Agent(abc.ABC):
     def prepare(self) -> None:
         """Looks its name up in the background, if it has one."""
 
+    def recount(self) -> int:
+        """Starts a lookup, and counts the addresses that are known or were at the last dial."""
+        return 1
+
 
 class Dial:
     """One attempt to connect, which another thread can cancel."""

@@ -17,6 +17,7 @@ const (
 	// After all agents have failed. It doubles three times.
 	dialPause       = 50 * time.Millisecond
 	unreadyInterval = 100 * time.Millisecond
+	recountInterval = 400 * time.Millisecond
 	// No lock is valid for longer without its cluster.
 	validityMax = time.Minute
 )
@@ -114,6 +115,8 @@ func memberAt(agent int, hello *wire.Reply) string { return fmt.Sprint(agent, " 
 type Chooser struct {
 	// Links are the connections that the driver keeps open.
 	Links []*Link
+	// Recount, if set, asks the driver how many addresses the first entry of the list has by now.
+	Recount func() int
 
 	active    *Link
 	member    string // of active, also after its end
@@ -130,6 +133,7 @@ type Chooser struct {
 	abandoned int
 	addresses int
 	dialAt    time.Duration
+	recountAt time.Duration
 	roundTrip time.Duration
 }
 
@@ -149,9 +153,7 @@ func newChooser(names []string, timers *Timers, onChange func()) *Chooser {
 // OnConnected reports that the driver has opened a link.
 func (c *Chooser) OnConnected(link *Link, peer Peer) {
 	link.peer = peer
-	if peer.Addresses > c.addresses {
-		c.addresses = peer.Addresses
-	}
+	c.noteAddresses(peer.Addresses)
 	c.greet(link)
 }
 
@@ -243,14 +245,35 @@ func (c *Chooser) flush() time.Duration {
 	} else {
 		c.pin.unreachableSince = Min(c.pin.unreachableSince, now)
 	}
+	recountAt := c.lookForAddresses()
 	if failingAt := c.failingAt(); failingAt > now {
 		c.dismiss(c.isCandidate)
-		return Min(greetAt, failingAt)
+		return Min(greetAt, Min(failingAt, recountAt))
 	}
 	if c.dialAt <= now {
 		c.dial()
 	}
 	return Min(greetAt, c.dialAt)
+}
+
+// lookForAddresses notices that the only name has gained an address, and returns
+// when to look again.
+func (c *Chooser) lookForAddresses() time.Duration {
+	if c.active == nil || c.Recount == nil || len(c.names)*c.addresses > 1 {
+		return Never
+	}
+	if dueAt := Max(c.unfitAt(c.active), c.recountAt); dueAt > c.timers.Now {
+		return dueAt
+	}
+	c.noteAddresses(c.Recount())
+	c.recountAt = c.timers.Now + recountInterval
+	return c.recountAt
+}
+
+func (c *Chooser) noteAddresses(count int) {
+	if count > c.addresses {
+		c.addresses = count
+	}
 }
 
 func (c *Chooser) isCandidate(link *Link) bool { return link != c.active && !link.isRetired }
@@ -274,10 +297,15 @@ func (c *Chooser) failingAt() time.Duration {
 	if len(c.needs.immovable) > 0 || len(c.names)*c.addresses == 1 {
 		return c.silentAt(link)
 	}
+	return Min(c.silentAt(link), c.unfitAt(link))
+}
+
+// unfitAt returns from when another member would serve better.
+func (c *Chooser) unfitAt(link *Link) time.Duration {
 	patience := c.patience()
 	// Slow hellos must leave the time to move a short lease.
 	stall := Min(2*patience, Max(c.needs.span/8*3, 200*time.Millisecond))
-	return Min(c.silentAt(link), Min(link.unreadySince+patience, c.needs.stalledSince+stall))
+	return Min(link.unreadySince+patience, c.needs.stalledSince+stall)
 }
 
 func (c *Chooser) greet(link *Link) {

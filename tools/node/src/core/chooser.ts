@@ -8,6 +8,7 @@ const DIAL_STAGGER_MS = 400;
 const DIAL_PATIENCE_MS = 1500;
 const DIAL_PAUSE_MS = 50;
 const UNREADY_INTERVAL_MS = 100;
+const RECOUNT_INTERVAL_MS = 400;
 
 /** A search for a better connection. */
 class Search {
@@ -29,9 +30,12 @@ export class Chooser {
   shortestPromiseMs = Infinity;
   /** Since when the renewals of each sender have been open or failing. */
   readonly stalls = new Map<object, number>();
+  /** Asks the driver how many addresses the first entry of the list has by now. */
+  recount?: () => number;
 
   private search = new Search(0, 0);
   private addresses = 1;
+  private recountAt = -Infinity;
   private roundTripMs = 0;
 
   constructor(
@@ -98,9 +102,20 @@ export class Chooser {
     if (active && this.greetAt <= now) this.greet(active);
     cluster.unreachableSince = this.isReachable ? Infinity
       : Math.min(cluster.unreachableSince, now);
-    if (this.failingAt > now) return this.settle(Math.min(this.greetAt, this.failingAt));
+    const recountAt = this.lookForAddresses();
+    if (this.failingAt > now) return this.settle(Math.min(this.greetAt, this.failingAt, recountAt));
     if (search.dialAt <= now) this.dial();
     return Math.min(this.greetAt, search.dialAt);
+  }
+
+  /** The only name may have gained an address. Returns when to look again. */
+  private lookForAddresses(): number {
+    const { active, timers: { now } } = this;
+    if (!active || !this.recount || this.choices > 1) return Infinity;
+    const dueAt = Math.max(this.unfitAt(active), this.recountAt);
+    if (dueAt > now) return dueAt;
+    this.addresses = this.recount();
+    return this.recountAt = now + RECOUNT_INTERVAL_MS;
   }
 
   private get choices(): number {
@@ -127,12 +142,18 @@ export class Chooser {
   }
 
   private get failingAt(): number {
-    const { active, patienceMs, silentAt } = this;
+    const { active, silentAt } = this;
     if (!active || this.cluster.pinned.size > 0 || this.choices === 1) return silentAt;
+    return Math.min(silentAt, this.unfitAt(active));
+  }
+
+  /** From when another member would serve better. */
+  private unfitAt(link: Link): number {
+    const { patienceMs } = this;
     // Slow hellos lengthen the patience, but not the promises.
     const stallMs = Math.min(2 * patienceMs, Math.max(this.shortestPromiseMs * 3 / 8, 200));
     const stalledAt = Math.min(...this.stalls.values()) + stallMs;
-    return Math.min(silentAt, active.unreadySince + patienceMs, stalledAt);
+    return Math.min(link.unreadySince + patienceMs, stalledAt);
   }
 
   private greet(link: Link): void {

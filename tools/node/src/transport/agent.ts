@@ -18,5 +18,7 @@ export interface Agent {
   readonly name: string;
   /** Called at the client's first use, for what must not wait until a failover. */
   prepare?(): void;
+  /** Starts a lookup, and counts the addresses that are known or were at the last dial. */
+  recount?(): number;
   open(listener: Listener): Connection;
 }

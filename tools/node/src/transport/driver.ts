@@ -26,7 +26,9 @@ export class Driver {
   constructor(
     private readonly core: Core, private readonly agents: Agent[], private readonly outage: Outage,
     private readonly onFailure: () => void,
-  ) {}
+  ) {
+    core.chooser.recount = () => agents[0].recount?.() ?? 1;
+  }
 
   /** Gives the core an input. It acts once for all inputs of this turn of the event loop. */
   run<T>(input: () => T): T | undefined {

@@ -10,6 +10,7 @@ import { Stream } from "./stream.js";
 /** An agent at HOST:PORT, which is dialed at each of its addresses in turn. */
 export class RemoteAgent implements Agent {
   private addresses: string[] = [];
+  private addressesAtDial: string[] = [];
   private lookup?: Promise<string[]>;
   private attempts = 0;
 
@@ -24,6 +25,11 @@ export class RemoteAgent implements Agent {
     this.resolve().catch(() => {});
   }
 
+  recount(): number {
+    this.prepare();
+    return new Set([...this.addresses, ...this.addressesAtDial]).size;
+  }
+
   open(listener: Listener): Connection {
     return new Stream((use) => this.dial(use), listener);
   }
@@ -34,6 +40,7 @@ export class RemoteAgent implements Agent {
     // A lookup queues in the thread pool and can fail, so only the first is awaited.
     this.prepare();
     const addresses = this.addresses.length > 0 ? this.addresses : await this.resolve();
+    this.addressesAtDial = addresses;
     const socket = connect({
       ...options, port,
       host: addresses[this.attempts++ % addresses.length],

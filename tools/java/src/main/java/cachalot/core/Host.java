@@ -11,6 +11,11 @@ public interface Host {
 
   void send(Link link, long id, String route, Fields body);
 
+  /** How many addresses the name of an agent has by now. It does not wait for a lookup. */
+  default int recount(int agent) {
+    return 1;
+  }
+
   /** The address of an agent, for messages. */
   String name(int agent);
 

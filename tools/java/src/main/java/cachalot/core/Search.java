@@ -49,6 +49,7 @@ final class Search {
   private boolean makeRoom(int agent) {
     List<Link> links = core.links.to(agent);
     if (links.stream().filter(Link::isAnswering).count() >= addresses[agent]) {
+      addresses[agent] = Math.max(addresses[agent], core.host.recount(agent));
       return false;
     } else if (links.size() < LINKS_PER_AGENT) {
       return true;

@@ -12,6 +12,11 @@ public interface Connection {
 
     /** Looks the agent's name up in the background, if it has one. */
     default void prepare() {}
+
+    /** Starts a lookup, and counts the addresses that are known or were at the last dial. */
+    default int recount() {
+      return 1;
+    }
   }
 
   void send(long id, String route, Fields body);

@@ -272,6 +272,11 @@ public final class Loop implements Host {
   }
 
   @Override
+  public int recount(int agent) {
+    return agents.get(agent).recount();
+  }
+
+  @Override
   public String name(int agent) {
     return agents.get(agent).toString();
   }

@@ -41,6 +41,11 @@ public final class RemoteEndpoint extends Endpoint {
   }
 
   @Override
+  public int recount() {
+    return resolver.recount();
+  }
+
+  @Override
   List<InetSocketAddress> addresses() throws IOException {
     return resolver.next().stream()
         .map(each -> new InetSocketAddress(each, address.getPort())).toList();

@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 
 /** The addresses of one name, which outlast a slow or failing name server (contract 3.7). */
 final class Resolver {
@@ -20,6 +21,7 @@ final class Resolver {
 
   private final Callable<List<InetAddress>> lookUp;
   private volatile List<InetAddress> known = List.of();
+  private List<InetAddress> knownAtDial = List.of();
   private FutureTask<Void> pending;
   private int turn;
 
@@ -50,6 +52,11 @@ final class Resolver {
     }
   }
 
+  synchronized int recount() {
+    prepare();
+    return (int) Stream.concat(known.stream(), knownAtDial.stream()).distinct().count();
+  }
+
   int count() {
     return known.size();
   }
@@ -71,7 +78,8 @@ final class Resolver {
   }
 
   private synchronized List<InetAddress> rotated() {
-    List<InetAddress> addresses = new ArrayList<>(known);
+    knownAtDial = known;
+    List<InetAddress> addresses = new ArrayList<>(knownAtDial);
     Collections.rotate(addresses, turn--);
     return addresses;
   }
