@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"example.com/cachalot/internal/holder"
 )
 
 // For each step of a connection. The holder gives an attempt up sooner if it
@@ -96,8 +98,9 @@ func parseAgents(list string) ([]*agent, *Error) {
 func (a *agent) isLocal() bool { return a.host == "" }
 
 // connect returns a connection that is closed when ctx ends: to address, or else
-// to the agent's next one. An *Error says that a retry will not help.
-func (a *agent) connect(ctx context.Context, address string) (*connection, error) {
+// to the agent's next one. It also returns the remote address that it has dialed.
+// An *Error says that a retry there will not help.
+func (a *agent) connect(ctx context.Context, address string) (*connection, string, error) {
 	dialing, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	if a.isLocal() {
@@ -107,12 +110,12 @@ func (a *agent) connect(ctx context.Context, address string) (*connection, error
 		// Decided once and first, so that a directory that appears later can only cause a refusal.
 		socket, path, err := dialLocal(dialing, paths, a.trustedUser())
 		if err != nil {
-			return nil, err
+			return nil, "", err
 		}
 		a.mutex.Lock()
 		defer a.mutex.Unlock()
 		a.sockets = []string{path} // the agents at the other paths may belong to other clusters
-		return newConnection(ctx, socket, path, 1), nil
+		return newConnection(ctx, socket, path, 1), "", nil
 	}
 	loaded, err := a.credentials.load()
 	count := 1
@@ -120,13 +123,13 @@ func (a *agent) connect(ctx context.Context, address string) (*connection, error
 		address, count, err = a.nextAddress(dialing)
 	}
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	socket, err := loaded.dial(dialing, address, a.host)
 	if err != nil {
-		return nil, err
+		return nil, address, err
 	}
-	return newConnection(ctx, socket, address, count), nil
+	return newConnection(ctx, socket, address, count), address, nil
 }
 
 // nextAddress uses known addresses at once, so that a slow name server costs no lock.
@@ -167,6 +170,21 @@ func (a *agent) recount() int {
 		}
 	}
 	return len(all)
+}
+
+func (a *agent) targetOf(address string) (target holder.Target) {
+	if address == "" {
+		return target
+	}
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	target.Address, _, _ = net.SplitHostPort(address)
+	for _, each := range a.addresses {
+		if strings.Contains(each, ":") == strings.Contains(target.Address, ":") {
+			target.Family = append(target.Family, each)
+		}
+	}
+	return target
 }
 
 // refresh needs the mutex.

@@ -234,7 +234,7 @@ func (d *driver) serve(ctx context.Context, link *holder.Link, a *agent) {
 			}
 		})
 	}
-	c, err := a.connect(ctx, "")
+	c, address, err := a.connect(ctx, "")
 	isStream := false
 	if err == nil {
 		isStream, err = c.upgrade(a.openLifeline())
@@ -258,7 +258,10 @@ func (d *driver) serve(ctx context.Context, link *holder.Link, a *agent) {
 			distrust = outcomeMisconfigured
 		}
 	}
-	d.do(func() { d.holder.Chooser.OnDisconnected(link, problem, distrust) })
+	d.do(func() {
+		link.Target = a.targetOf(address)
+		d.holder.Chooser.OnDisconnected(link, problem, distrust)
+	})
 }
 
 // call runs the call that prepare returns, until it is answered or ctx ends.

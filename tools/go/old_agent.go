@@ -158,7 +158,7 @@ func (o *oldAgent) take(ctx context.Context, isUpkeep bool) (c *plainConnection,
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	opened, err := o.agent.connect(o.ctx, o.address)
+	opened, _, err := o.agent.connect(o.ctx, o.address)
 	if err != nil {
 		return nil, err
 	}

@@ -37,12 +37,23 @@ class Peer(NamedTuple):
     addresses: int = 1
 
 
+class Target(NamedTuple):
+    """The address of a failed attempt, and all that its name has in that IP family.
+
+    The other family leads to the same agents, or to none, as ::1 of localhost often does.
+    """
+
+    address: str = ""
+    family: tuple[str, ...] = ()
+
+
 class Link:
     """One connection. The driver opens it, and sends what `outbox` holds."""
 
     def __init__(self, agent: int, now: float) -> None:
         self.agent = agent
         self.peer = Peer()
+        self.target = Target()
         self.outbox: list[Json] = []
         self.pending: dict[int, Handler] = {}
         self.hello: Json = {}
@@ -126,6 +137,7 @@ class Chooser:
         self._retired: set[Link] = set()
         self._problems = [""] * len(names)
         self._untrusted: set[int] = set()
+        self._untrusted_addresses: set[tuple[int, str]] = set()
         self._next_agent = self._failures = self._abandoned = 0
         self._addresses = 1
         self._dial_at = self._recount_at = self._round_trip = 0.0
@@ -155,6 +167,7 @@ class Chooser:
         if len(self._untrusted) < len(self._names) or self.active is not None:
             return ""
         self._untrusted.clear()
+        self._untrusted_addresses.clear()
         return self.problem()
 
     def on_connected(self, link: Link, peer: Peer) -> None:
@@ -181,7 +194,7 @@ class Chooser:
             self.active = None
             self._on_change()
         else:
-            self._note_failure(link.agent, problem, is_untrusted)
+            self._note_failure(link, problem, is_untrusted)
 
     def flush(self) -> float:
         """Greets and dials as necessary. Returns when it must be called again."""
@@ -305,15 +318,20 @@ class Chooser:
         self._dial_at = self._timers.now
         self._problems = [""] * len(self._names)
         self._untrusted.clear()
+        self._untrusted_addresses.clear()
         self._on_change()
 
     def _dismiss_others(self) -> None:
         if len(self.links) > (self.active is not None):
             self.links = [each for each in self.links if each in (self.active, *self._retired)]
 
-    def _note_failure(self, agent: int, problem: str, is_untrusted: bool) -> None:
+    def _note_failure(self, link: Link, problem: str, is_untrusted: bool) -> None:
+        agent, target, refused = link.agent, link.target, self._untrusted_addresses
         self._problems[agent] = problem
+        (refused.add if is_untrusted else refused.discard)((agent, target.address))
+        is_untrusted &= all((agent, each) in refused for each in target.family)
         (self._untrusted.add if is_untrusted else self._untrusted.discard)(agent)
+        self._addresses = max(self._addresses, len(target.family))
         self._failures += 1
         rounds, rest = divmod(self._failures, len(self._names) * self._addresses)
         self._dial_at = self._timers.now + (0 if rest else _DIAL_PAUSE * 2 ** min(rounds - 1, 3))

@@ -368,6 +368,7 @@ class Driver:
 
         def on_dialed(dial: Dial, result: Union[Connection, OSError]) -> None:
             if isinstance(result, OSError):
+                link.target = agent.target_of(dial)
                 return self._fail(link, result)
             peer = Peer(agent.is_local, not dial.is_stream, dial.addresses)
             deliver = functools.partial(self.holder.chooser.on_reply, link)

@@ -9,6 +9,7 @@ import ssl
 from typing import Any, NamedTuple, Optional
 
 from cachalot import _x509
+from cachalot._chooser import Target
 from cachalot._connection import Connection, Untrusted
 from cachalot._errors import Error
 from cachalot._revocation import is_signed_by
@@ -177,6 +178,13 @@ class RemoteAgent(Agent):
     def recount(self) -> int:
         self.prepare()
         return len({*self._addresses, *self._addresses_at_dial})
+
+    def target_of(self, dial: Dial) -> Target:
+        if dial.address is None:
+            return Target()
+        family, *_, address = dial.address
+        hosts = (each[0] for its_family, *_, each in self._addresses if its_family == family)
+        return Target(address[0], tuple(hosts))
 
     def _find_addresses(self) -> list[Any]:
         """Known addresses serve at once, so that a slow name server costs no lock."""

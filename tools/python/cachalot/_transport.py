@@ -9,6 +9,7 @@ import struct
 import sys
 from typing import Any, Optional, Union
 
+from cachalot._chooser import Target
 from cachalot._connection import Connection, Untrusted
 from cachalot._errors import Error
 from cachalot._unpatched import socket
@@ -34,6 +35,9 @@ class Agent(abc.ABC):
     def recount(self) -> int:
         """Starts a lookup, and counts the addresses that are known or were at the last dial."""
         return 1
+
+    def target_of(self, dial: Dial) -> Target:
+        return Target()
 
 
 class Dial:

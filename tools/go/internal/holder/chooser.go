@@ -32,10 +32,23 @@ type Peer struct {
 	Addresses int  // that its name has
 }
 
+// Target is the address of a failed attempt, and all that its name has in that IP family.
+// The other family leads to the same agents, or to none, as ::1 of localhost often does.
+type Target struct {
+	Address string
+	Family  []string
+}
+
+type agentAddress struct {
+	agent   int
+	address string
+}
+
 // Link is one connection. The driver opens it, and sends what Outbox holds.
 type Link struct {
 	Agent  int
 	Outbox []wire.Request
+	Target Target // set by the driver before OnDisconnected
 	// IsClosed says that it is no longer among the chooser's links.
 	IsClosed bool
 
@@ -128,6 +141,7 @@ type Chooser struct {
 	pin       clusterPin
 	problems  []string
 	distrust  map[int]string // the outcomes that a retry will not change, by agent
+	untrusted map[agentAddress]bool
 	nextAgent int
 	failures  int
 	abandoned int
@@ -146,6 +160,7 @@ func newChooser(names []string, timers *Timers, onChange func()) *Chooser {
 		pin:       clusterPin{unreachableSince: Never, members: map[string]bool{}},
 		problems:  make([]string, len(names)),
 		distrust:  map[int]string{},
+		untrusted: map[agentAddress]bool{},
 		addresses: 1,
 	}
 }
@@ -185,6 +200,13 @@ func (c *Chooser) OnDisconnected(link *Link, problem, distrust string) {
 		c.onChange()
 		return
 	}
+	c.noteAddresses(len(link.Target.Family))
+	c.untrusted[agentAddress{link.Agent, link.Target.Address}] = distrust != ""
+	for _, each := range link.Target.Family {
+		if !c.untrusted[agentAddress{link.Agent, each}] {
+			distrust = ""
+		}
+	}
 	if delete(c.distrust, link.Agent); distrust != "" {
 		c.distrust[link.Agent] = distrust
 	}
@@ -219,7 +241,7 @@ func (c *Chooser) takeDistrust() *wire.Reply {
 		return nil
 	}
 	outcome := c.distrust[0]
-	c.distrust = map[int]string{}
+	c.distrust, c.untrusted = map[int]string{}, map[agentAddress]bool{}
 	return wire.Failure(0, outcome, c.problem())
 }
 
@@ -379,7 +401,8 @@ func (c *Chooser) activate(link *Link) {
 	c.dismiss(c.isCandidate)
 	c.nextAgent = (link.Agent + 1) % len(c.names)
 	c.failures, c.abandoned, c.dialAt = 0, 0, c.timers.Now
-	c.problems, c.distrust = make([]string, len(c.names)), map[int]string{}
+	c.problems = make([]string, len(c.names))
+	c.distrust, c.untrusted = map[int]string{}, map[agentAddress]bool{}
 	c.onChange()
 }
 

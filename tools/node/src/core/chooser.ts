@@ -1,5 +1,5 @@
 import { Cluster } from "./cluster.js";
-import { Link, type Peer } from "./link.js";
+import { Link, type Peer, type Target } from "./link.js";
 import { type Hello, isTransient, type Reply } from "./protocol.js";
 import type { Timers } from "./timers.js";
 
@@ -16,6 +16,7 @@ class Search {
   abandoned = 0;
   readonly problems = new Map<number, string>();
   readonly untrusted = new Set<number>();
+  readonly untrustedAddresses = new Set<string>();
 
   constructor(public nextAgent: number, public dialAt: number) {}
 }
@@ -75,7 +76,7 @@ export class Chooser {
     if (reply.body.outcome === "leaving") link.unreadySince = -Infinity;
   }
 
-  closed(link: Link, problem?: string, isUntrusted = false): void {
+  closed(link: Link, problem?: string, isUntrusted = false, target?: Target): void {
     if (!this.links.includes(link)) return;
     const { search } = this;
     this.drop(link);
@@ -85,12 +86,17 @@ export class Chooser {
       this.active = undefined;
       return this.onChange();
     }
+    const { address = "", family = [] } = target ?? {};
+    this.addresses = Math.max(this.addresses, family.length);
     const rounds = ++search.failures / this.choices;
     const pauseMs = Number.isInteger(rounds) ? DIAL_PAUSE_MS * 2 ** Math.min(rounds - 1, 3) : 0;
     search.dialAt = this.timers.now + pauseMs;
+    search.untrustedAddresses[isUntrusted ? "add" : "delete"](`${link.agent} ${address}`);
+    isUntrusted &&= family.every((each) => search.untrustedAddresses.has(`${link.agent} ${each}`));
     search.untrusted[isUntrusted ? "add" : "delete"](link.agent);
     if (search.untrusted.size === this.names.length && !this.active) {
       search.untrusted.clear();
+      search.untrustedAddresses.clear();
       this.onDistrust(this.problem);
     }
   }

@@ -9,6 +9,12 @@ export interface Peer {
   addresses: number;
 }
 
+/**
+ * The address of a failed attempt, and all that its name has in that IP family.
+ * The other family leads to the same agents, or to none, as ::1 of localhost often does.
+ */
+export interface Target { address: string; family: string[] }
+
 /** One connection. The driver opens it, and sends what `outbox` holds. */
 export class Link {
   readonly outbox: Send[] = [];

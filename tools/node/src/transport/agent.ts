@@ -1,11 +1,11 @@
-import type { Peer, Send } from "../core/link.js";
+import type { Peer, Send, Target } from "../core/link.js";
 import type { Reply } from "../core/protocol.js";
 
 export interface Listener {
   connected(peer: Peer): void;
   reply(id: number, reply: Reply): void;
   /** `isUntrusted`: waiting does not cure the problem. */
-  closed(problem: string, isUntrusted: boolean): void;
+  closed(problem: string, isUntrusted: boolean, target?: Target): void;
 }
 
 export interface Connection {

@@ -117,7 +117,7 @@ export class Driver {
     this.isPrepared = true;
     const connection = this.agents[link.agent].open({
       connected: (peer) => this.run(() => chooser.connected(link, peer)),
-      closed: (problem, isUntrusted) => this.run(() => chooser.closed(link, problem, isUntrusted)),
+      closed: (...failure) => this.run(() => chooser.closed(link, ...failure)),
       reply: (id, reply) => this.run(() => {
         this.outage.onReply(timers.now, reply);
         chooser.reply(link, id, reply);

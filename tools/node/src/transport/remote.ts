@@ -2,7 +2,7 @@ import { lookup } from "node:dns/promises";
 import { once } from "node:events";
 import { isIP, type Socket } from "node:net";
 import { connect } from "node:tls";
-import type { Peer } from "../core/link.js";
+import type { Peer, Target } from "../core/link.js";
 import type { Agent, Connection, Listener } from "./agent.js";
 import type { Credentials } from "./credentials.js";
 import { Stream } from "./stream.js";
@@ -31,19 +31,29 @@ export class RemoteAgent implements Agent {
   }
 
   open(listener: Listener): Connection {
-    return new Stream((use) => this.dial(use), listener);
+    const attempt = { address: "" };
+    return new Stream((use) => this.dial(use, attempt), {
+      ...listener,
+      closed: (problem, isUntrusted) =>
+        listener.closed(problem, isUntrusted, this.targetOf(attempt.address)),
+    });
   }
 
-  private async dial(use: (socket: Socket) => Socket): Promise<Peer> {
+  private targetOf(address: string): Target {
+    return { address, family: this.addresses.filter((each) => isIP(each) === isIP(address)) };
+  }
+
+  private async dial(use: (socket: Socket) => Socket, attempt: { address: string }): Promise<Peer> {
     const { host, port } = this;
     const { check, ...options } = this.credentials.load();
     // A lookup queues in the thread pool and can fail, so only the first is awaited.
     this.prepare();
     const addresses = this.addresses.length > 0 ? this.addresses : await this.resolve();
     this.addressesAtDial = addresses;
+    attempt.address = addresses[this.attempts++ % addresses.length];
     const socket = connect({
       ...options, port,
-      host: addresses[this.attempts++ % addresses.length],
+      host: attempt.address,
       servername: isIP(host) ? undefined : host.replace(/\.$/, ""),
     });
     await once(use(socket.setNoDelay()), "secureConnect");

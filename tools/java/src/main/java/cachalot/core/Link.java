@@ -14,6 +14,8 @@ public final class Link {
 
   /** The agent's place in the client's list. */
   public final int agent;
+  /** The host sets it before {@link Core#closed}. */
+  public Target target = Target.NONE;
   final Core core;
   final long dialedAt;
   boolean isLocal;

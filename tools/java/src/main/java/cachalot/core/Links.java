@@ -20,6 +20,7 @@ final class Links {
   private final List<Link> all = new ArrayList<>();
   private final Map<Integer, String> problems = new TreeMap<>();
   private final Set<Integer> distrusted = new HashSet<>();
+  private final Set<Map.Entry<Integer, String>> distrustedAddresses = new HashSet<>();
   /** Null while the connection is good or not needed. */
   private Search search;
   private int afterLastUsed;
@@ -41,6 +42,7 @@ final class Links {
       search = null;
       problems.clear();
       distrusted.clear();
+      distrustedAddresses.clear();
       List.copyOf(all).stream().filter(link -> link != current).forEach(this::drop);
     }
     if (!isBusy) {
@@ -97,6 +99,7 @@ final class Links {
 
   void greeted(Link link, Reply reply) {
     distrusted.remove(link.agent);
+    distrustedAddresses.removeIf(each -> each.getKey() == link.agent);
     String refusal = reply.isOk() ? core.membership.refusal(link) : reply.text();
     if (refusal != null) {
       closed(link, refusal, false);
@@ -149,13 +152,22 @@ final class Links {
     if (search != null) {
       search.ended(link);
     }
+    List<String> family = link.target.family();
+    addresses[link.agent] = Math.max(addresses[link.agent], family.size());
     if (isUntrusted) {
+      distrustedAddresses.add(Map.entry(link.agent, link.target.address()));
+    } else {
+      distrustedAddresses.remove(Map.entry(link.agent, link.target.address()));
+    }
+    if (isUntrusted && family.stream()
+        .allMatch(each -> distrustedAddresses.contains(Map.entry(link.agent, each)))) {
       distrusted.add(link.agent);
     } else {
       distrusted.remove(link.agent);
     }
     if (current == null && distrusted.size() == addresses.length) {
       distrusted.clear();
+      distrustedAddresses.clear();
       core.abortAll(Reply.refusal("configuration", problem()));
     }
   }

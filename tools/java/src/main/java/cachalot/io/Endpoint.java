@@ -1,6 +1,7 @@
 package cachalot.io;
 
 import cachalot.core.Link;
+import cachalot.core.Target;
 import cachalot.trust.UntrustedException;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -19,6 +20,10 @@ abstract class Endpoint implements Connection.Dialer {
   /** How many members this entry may stand for. */
   int members() {
     return 1;
+  }
+
+  Target targetOf(SocketAddress reached) {
+    return Target.NONE;
   }
 
   /** Checks who has accepted the connection. */

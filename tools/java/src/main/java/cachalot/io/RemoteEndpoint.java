@@ -1,11 +1,13 @@
 package cachalot.io;
 
+import cachalot.core.Target;
 import cachalot.trust.CertificateFiles;
 import cachalot.trust.UntrustedException;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
 import java.util.List;
@@ -53,7 +55,16 @@ public final class RemoteEndpoint extends Endpoint {
 
   @Override
   int members() {
-    return resolver.count();
+    return resolver.known().size();
+  }
+
+  @Override
+  Target targetOf(SocketAddress reached) {
+    InetAddress host = ((InetSocketAddress) reached).getAddress();
+    // For the wildcard address, the JDK connects to one of this machine's.
+    return new Target(host.getHostAddress(), resolver.known().stream()
+        .filter(each -> each.getClass() == host.getClass() && !each.isAnyLocalAddress())
+        .map(InetAddress::getHostAddress).toList());
   }
 
   @Override

@@ -57,8 +57,8 @@ final class Resolver {
     return (int) Stream.concat(known.stream(), knownAtDial.stream()).distinct().count();
   }
 
-  int count() {
-    return known.size();
+  List<InetAddress> known() {
+    return known;
   }
 
   private synchronized FutureTask<Void> refresh() {

@@ -2,12 +2,14 @@ package cachalot.io;
 
 import cachalot.core.Core;
 import cachalot.core.Link;
+import cachalot.core.Target;
 import cachalot.json.Fields;
 import cachalot.json.JsonReader;
 import cachalot.json.JsonWriter;
 import cachalot.trust.UntrustedException;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.net.SocketAddress;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -21,6 +23,7 @@ final class StreamConnection implements Connection {
   private final Loop loop;
   private final Thread opener = Threads.create("cachalot-dial", this::open);
   private final StringBuilder lines = new StringBuilder();
+  private volatile SocketAddress reached;
   private Transport transport;
   private SelectionKey key;
   private boolean isClosed;
@@ -45,6 +48,7 @@ final class StreamConnection implements Connection {
     SocketChannel channel = null;
     try {
       channel = endpoint.connect();
+      reached = channel.getRemoteAddress();
       Transport upgraded = endpoint.upgrade(channel);
       channel.configureBlocking(false);
       loop.post(core -> opened(core, upgraded));
@@ -131,6 +135,7 @@ final class StreamConnection implements Connection {
   private void report(Core core, Throwable cause, boolean isUntrusted) {
     if (!isClosed) {
       loop.calls.connectionFailure = cause;
+      link.target = reached == null ? Target.NONE : endpoint.targetOf(reached);
       core.closed(link, describe(cause), isUntrusted);
     }
   }
