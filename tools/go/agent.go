@@ -197,6 +197,9 @@ func (a *agent) refresh() {
 
 func (a *agent) lookUp(ctx context.Context) error {
 	found, err := net.DefaultResolver.LookupHost(ctx, a.host)
+	if err == nil && len(found) == 0 { // as in Go 1.19, if nsswitch.conf has only "files"
+		err = &net.DNSError{Err: "no such host", Name: a.host, IsNotFound: true}
+	}
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
 	a.isLookingUp = false

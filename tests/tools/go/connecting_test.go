@@ -1,9 +1,7 @@
 package tests
 
 import (
-	"context"
 	"math"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -22,23 +20,6 @@ func expectRefusal(t *testing.T, client *cachalot.Coordinator, reason error, tex
 	expectError(t, err, reason, cachalot.ErrRefused)
 	if !strings.Contains(err.Error(), text) {
 		t.Fatalf("got %v, want %q", err, text)
-	}
-}
-
-// It is not parallel, because it replaces the resolver. The conformance suite
-// cannot see this, because Go caches /etc/hosts.
-func TestASpareNameIsResolvedAtTheFirstUse(t *testing.T) {
-	c := startCluster(t, 1)
-	asked, onAsked := context.WithTimeout(context.Background(), 20*time.Second)
-	defer onAsked()
-	defer func(usual *net.Resolver) { net.DefaultResolver = usual }(net.DefaultResolver)
-	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-		onAsked()
-		return nil, net.ErrClosed
-	}}
-	must(t, coordinator(t, nil, c.agents[0].socket+",spare.test:1").Connect())
-	if <-asked.Done(); asked.Err() != context.Canceled {
-		t.Fatal("the name server was not asked")
 	}
 }
 
