@@ -8,9 +8,6 @@ from tests.conformance import suite
 from tests.conformance.exemptions import CLIENTS, EXEMPTIONS, FEATURES, read_column
 from tests.conformance.mutant_sites import sites_of
 
-# It needs a name server that fails, so it is left to the tests of each client.
-UNCHECKED = {"3.7"}
-
 
 def mutants_of(text, suffix):
     return {
@@ -25,7 +22,7 @@ class Coverage(unittest.TestCase):
         for section in pathlib.Path("tools/docs/contract.md").read_text().split("\n## "):
             numbered |= {f"{section[0]}.{n}" for n in re.findall(r"^(\d+)\. ", section[2:], re.M)}
         checked = {rule.name for rule in suite.RULES if re.fullmatch(r"\d\.\d+", rule.name)}
-        self.assertEqual(checked, numbered - UNCHECKED)
+        self.assertEqual(checked, numbered)
 
     def test_each_exemption_quotes_the_sentence_that_permits_it(self):
         for each in EXEMPTIONS:
