@@ -82,7 +82,7 @@ def a_name_without_an_address_is_passed_over(world: World) -> None:
     client.release(client.hold(world.key))
 
 
-@rule("3.7", "names")
+@rule("3.7")
 def a_spare_name_is_resolved_at_the_first_use(world: World) -> None:
     first = world.relay()
     spare, _ = _relays_to(world, [world.hub.clients])

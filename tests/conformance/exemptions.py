@@ -43,7 +43,7 @@ EXEMPTIONS = [Exemption(*each) for each in [
     # Exceptions that the contract names.
     ("unbound-remote", {CPP, COMMANDS}, CONTRACT, "C++ and the commands set it over TLS too."),
     ("names", {CPP, COMMANDS}, CONTRACT,
-     "C++ and the commands resolve only when dialing, and may distrust whole names."),
+     "C++ and the commands also redial known addresses, and may distrust whole names."),
     ("endless-waits", {CPP, COMMANDS}, CONTRACT, "(In C++, a wait ends then.)"),
     ("all-causes", {CPP, COMMANDS}, CONTRACT,
      "In C++ and the commands, it describes only the agent in use."),
