@@ -85,13 +85,13 @@ def a_name_without_an_address_is_passed_over(world: World) -> None:
 @rule("3.7")
 def a_spare_name_is_resolved_at_the_first_use(world: World) -> None:
     first = world.relay()
-    spare, _ = _relays_to(world, [world.hub.clients])
+    spare, (relay,) = _relays_to(world, [world.hub.clients])
     client = world.client(first.address, spare, launcher=_with_addresses(world, _HOSTS[:1]))
-    client.release(client.hold(world.key))
+    client.hold(world.key)
     _set_addresses(world, [])
     first.is_down = True
     first.cut()
-    client.release(client.hold(world.key))
+    await_true("it dials the spare agent", lambda: relay.pairs)
 
 
 def _expect_new_address_dialed(world: World, hosts: list[str]) -> None:
