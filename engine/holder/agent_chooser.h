@@ -23,7 +23,7 @@ struct LinkFacts {
   bool is_local = false;  // a Unix socket
   size_t addresses = 1;   // that its entry in the list names
   std::string caller;     // Greeting::caller, as the client expects it
-  bool is_name = false;  // its entry may name other addresses later
+  bool is_name = false;   // its entry may name other addresses later
 };
 
 // What the agent on a connection lacks, and no adapter can supply.

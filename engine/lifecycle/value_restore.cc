@@ -188,7 +188,8 @@ bool ValueRestore::HasCaughtUp(const NodeCore& core) {
 void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
                         RequestRouter& router) {
   if (Offers(core)) {
-    exchange_.Offer(salvage_.pending->log_end(), metadata.memory(), /*is_empty=*/false);
+    exchange_.Offer(salvage_.pending->log_end(), metadata.memory(),
+                    /*is_empty=*/false);
   } else if (has_values()) {
     exchange_.Withdraw();
   }

@@ -36,7 +36,9 @@ class ValueRestore {
   void Fire(NodeCore& core, Metadata& metadata, RequestRouter& router);
   // Adds to an order to save what no earlier order has carried.
   void AddTo(StateChange& change);
-  SlowInstant NextDeadline() const { return std::min(next_send_, exchange_.NextDeadline()); }
+  SlowInstant NextDeadline() const {
+    return std::min(next_send_, exchange_.NextDeadline());
+  }
 
   bool has_values() const { return salvage_.pending != nullptr; }
   // Whether they are meant for the node's cluster.
@@ -62,8 +64,8 @@ class ValueRestore {
   bool is_saved_ = true;
   OfferExchange exchange_;
   bool is_superseded_ = false;  // another process offers a later log
-  bool is_erased_ = false;  // a later log has no values
-  uint32_t sent_from_ = 0;        // RestoreValues::first of the last part
+  bool is_erased_ = false;      // a later log has no values
+  uint32_t sent_from_ = 0;      // RestoreValues::first of the last part
   SlowInstant next_send_ = SlowInstant::Never();  // if that part is lost
 };
 

@@ -340,7 +340,8 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
             return_check_.OnIntroduction(core_, from, origin);
             for (const Predecessor& lost : m.predecessors)
               core_.AddPredecessor(lost);
-            if (core_.phase == Phase::kMember) restore_.HearOffer(core_, m.offered);
+            if (core_.phase == Phase::kMember)
+              restore_.HearOffer(core_, m.offered);
             if (m.sought == core_.identity.cluster &&
                 core_.phase == Phase::kMember) {
               std::optional<PushPull> answer =

@@ -132,9 +132,11 @@ Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {
         return wire::Predecessor(ToWire(lost.cluster), ToWire(lost.member));
       });
   const LogEnd& end = push_pull.offered.end;
-  const wire::LogEnd offered(ToWire(end.cluster), end.term.value(), end.index.value());
-  const auto before_offered = writer.Structs(push_pull.offered.earlier_clusters,
-      [](const ClusterId& cluster) { return ToWire(cluster); });
+  const wire::LogEnd offered(ToWire(end.cluster), end.term.value(),
+                             end.index.value());
+  const auto before_offered =
+      writer.Structs(push_pull.offered.earlier_clusters,
+                     [](const ClusterId& cluster) { return ToWire(cluster); });
   return wire::CreatePushPull(
       writer.builder(), push_pull.is_reply, push_pull.is_join,
       push_pull.token_base.number(), founders, members, push_pull.is_led, name,
@@ -143,7 +145,8 @@ Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {
       absl::ToInt64Nanoseconds(push_pull.session_ttl_max),
       push_pull.founds_by_order, push_pull.knows_predecessor,
       push_pull.is_newcomer, push_pull.has_opened, push_pull.is_protected,
-      predecessors, end == LogEnd() ? nullptr : &offered, before_offered, push_pull.offered.is_empty);
+      predecessors, end == LogEnd() ? nullptr : &offered, before_offered,
+      push_pull.offered.is_empty);
 }
 
 PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
@@ -170,7 +173,10 @@ PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
       .is_protected = push_pull.is_protected(),
       .predecessors = reader.Structs(push_pull.predecessors(), Memory::kPastMax,
                                      "predecessors", ToPredecessor),
-      .offered = {ReadLogEnd(reader, push_pull.offered()), reader.Structs(push_pull.before_offered(), Memory::kPastMax, "before_offered", ToCluster), push_pull.is_offer_empty()},
+      .offered = {ReadLogEnd(reader, push_pull.offered()),
+                  reader.Structs(push_pull.before_offered(), Memory::kPastMax,
+                                 "before_offered", ToCluster),
+                  push_pull.is_offer_empty()},
       .members = ReadFacts(reader, push_pull.members()),
       .cluster_name = reader.Text(push_pull.cluster_name(),
                                   limits::kNameBytesMax, "cluster_name")};

@@ -139,7 +139,8 @@ template <typename Fn>
 RunResult<Fn> Coordinator::RunUnderLock(absl::string_view key, TimeSpan ttl,
                                         LockOptions options, Fn fn) {
   options.renew = true;
-  const Grant::ImpliedRenewal renewal = {options.max_hold, options.must_progress};
+  const Grant::ImpliedRenewal renewal = {options.max_hold,
+                                         options.must_progress};
   absl::StatusOr<HeldLock> lock = Lock(key, ttl, std::move(options));
   if (!lock.ok()) return lock.status();
   lock->grant_->set_implied_renewal(renewal);

@@ -114,7 +114,8 @@ bool WorkScope::Begin(const HeldLock& lock) {
 
 WorkScope* WorkScope::Outermost(LockService& service) {
   if (service.is_forked()) return nullptr;
-  return service.work().FindScope(std::this_thread::get_id(), [](const WorkScope*) { return true; });
+  return service.work().FindScope(std::this_thread::get_id(),
+                                  [](const WorkScope*) { return true; });
 }
 
 void WorkScope::Defer(std::shared_future<absl::Status> end) {

@@ -86,8 +86,9 @@ bool IsBeingWritten(const std::string& path) {
 }
 
 absl::Status OtherWriter(const std::string& path) {
-  return absl::UnavailableError(absl::StrCat(
-      "cannot write ", Escape(path), ": another process is writing it; try again"));
+  return absl::UnavailableError(
+      absl::StrCat("cannot write ", Escape(path),
+                   ": another process is writing it; try again"));
 }
 
 absl::Status ReplaceFile(
@@ -123,13 +124,15 @@ absl::Status SaveSnapshotFile(
     const std::function<absl::Status()>& before_replacing) {
   // The draft of 0.11.0. Unless it is locked, it may be a file of the user's.
   if (IsBeingWritten(path + ".new")) return OtherWriter(path);
-  return ReplaceFile(path, path + ".cachalot-draft", EncodeBackup(cluster_name, backup),
-                     before_replacing);
+  return ReplaceFile(path, path + ".cachalot-draft",
+                     EncodeBackup(cluster_name, backup), before_replacing);
 }
 
 absl::Status SaveValueFile(const std::string& path,
-                           absl::string_view cluster_name, const Backup& backup) {
-  return ReplaceFile(path, path + ".new", EncodeBackup(cluster_name, backup), nullptr);
+                           absl::string_view cluster_name,
+                           const Backup& backup) {
+  return ReplaceFile(path, path + ".new", EncodeBackup(cluster_name, backup),
+                     nullptr);
 }
 
 bool MayRestoreInto(const std::string& directory) {
@@ -139,7 +142,9 @@ bool MayRestoreInto(const std::string& directory) {
        !error && file != end; file.increment(error)) {
     const std::string name = file->path().filename().string();
     const absl::string_view stem = absl::StripSuffix(name, ".new");
-    if (stem != "memory" && stem != "values" && stem != "lock" && name != "lost+found") return false;
+    if (stem != "memory" && stem != "values" && stem != "lock" &&
+        name != "lost+found")
+      return false;
   }
   return true;
 }

@@ -28,7 +28,8 @@ absl::Status SaveSnapshotFile(
     const std::function<absl::Status()>& before_replacing = nullptr);
 // The same within a data directory, where the draft is PATH.new.
 absl::Status SaveValueFile(const std::string& path,
-                           absl::string_view cluster_name, const Backup& backup);
+                           absl::string_view cluster_name,
+                           const Backup& backup);
 
 // Errors: those of DiskError() and DecodeBackup(), with the file's name.
 absl::StatusOr<Backup> ReadSnapshotFile(const std::string& path,

@@ -45,7 +45,8 @@ absl::Status CallGate::WaitUntilReady(absl::Duration timeout,
 void CallGate::AwaitCallers() {
   std::unique_lock lock(mutex_);
   has_changed_.wait(lock, [this] {
-    return calls_by_thread_.size() == calls_by_thread_.count(std::this_thread::get_id());
+    return calls_by_thread_.size() ==
+           calls_by_thread_.count(std::this_thread::get_id());
   });
 }
 
@@ -72,7 +73,8 @@ absl::Status CallGate::BeginPostedCall() {
 void CallGate::CountCaller(int change) {
   std::unique_lock lock(mutex_);
   callers_ += change;
-  const auto calls = calls_by_thread_.try_emplace(std::this_thread::get_id()).first;
+  const auto calls =
+      calls_by_thread_.try_emplace(std::this_thread::get_id()).first;
   calls->second += change;
   if (calls->second == 0) calls_by_thread_.erase(calls);
   if (change < 0 && calls_by_thread_.size() <= 1) has_changed_.notify_all();

@@ -123,14 +123,17 @@ class Grant {
   // From now on every value that the holder writes stays.
   void KeepValues() { keeps_values_ = true; }
   bool keeps_values() const { return keeps_values_; }
-  // The bounds of a renewal for which the library has asked, and not the holder.
+  // The bounds of a renewal for which the library has asked, and not the
+  // holder.
   struct ImpliedRenewal {
     absl::Duration max_hold = absl::InfiniteDuration();
     bool must_progress = false;
   };
   // REQUIRES: the holder does not have the lock yet.
   void set_implied_renewal(ImpliedRenewal bounds) { implied_renewal_ = bounds; }
-  const std::optional<ImpliedRenewal>& implied_renewal() const { return implied_renewal_; }
+  const std::optional<ImpliedRenewal>& implied_renewal() const {
+    return implied_renewal_;
+  }
 
   void NoteProgress() { has_progress_.store(true, std::memory_order_relaxed); }
   // Whether it may be renewed by itself now. Takes the progress for that.

@@ -29,8 +29,8 @@ void WorkDrain::RemoveScope(std::thread::id thread, const WorkScope* scope) {
   scopes_.erase(entry);
 }
 
-WorkScope* WorkDrain::FindScope(
-    std::thread::id thread, absl::FunctionRef<bool(WorkScope*)> matches) {
+WorkScope* WorkDrain::FindScope(std::thread::id thread,
+                                absl::FunctionRef<bool(WorkScope*)> matches) {
   if (!has_work_) return nullptr;
   const absl::MutexLock lock(&mutex_);
   auto [entry, end] = scopes_.equal_range(thread);

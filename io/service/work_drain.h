@@ -34,7 +34,8 @@ class WorkDrain {
   void RemoveScope(std::thread::id thread, const WorkScope* scope);
   // The outermost scope of `thread` that `matches`, or null. During that call,
   // no scope ends, and no other call of `matches` runs.
-  WorkScope* FindScope(std::thread::id thread, absl::FunctionRef<bool(WorkScope*)> matches);
+  WorkScope* FindScope(std::thread::id thread,
+                       absl::FunctionRef<bool(WorkScope*)> matches);
   // All scopes of the calling thread.
   std::vector<WorkScope*> ListScopes();
   // A call of RunCron() counts while it is outside its job's function.

@@ -24,9 +24,11 @@ template <typename Result>
 class Background {
  public:
   // Does nothing while earlier work is under way. That is given up after a
-  // while, because it may hang, and in a child of fork(), which lacks its thread.
+  // while, because it may hang, and in a child of fork(), which lacks its
+  // thread.
   void Start(std::function<Result()> work) {
-    if (result_.valid() && !patience_.has_passed() && process_ == getpid()) return;
+    if (result_.valid() && !patience_.has_passed() && process_ == getpid())
+      return;
     const auto promise = std::make_shared<std::promise<Result>>();
     std::future<Result> result = promise->get_future();
     absl::StatusOr<std::thread> thread = StartQuietThread(

@@ -56,7 +56,9 @@ std::optional<absl::StatusOr<Dialer::Dialed>> Dialer::Dial(size_t agent) {
   const Caller caller =
       Caller::OfCertificate((*security_)->certificates()->own().name);
   return Dialed{*std::move(client),
-                {.addresses = addresses->count(), .caller = caller.name(), .is_name = addresses->is_name()}};
+                {.addresses = addresses->count(),
+                 .caller = caller.name(),
+                 .is_name = addresses->is_name()}};
 }
 
 }  // namespace cachalot

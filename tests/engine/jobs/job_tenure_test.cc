@@ -29,8 +29,8 @@ class JobTenureTest : public JobPortTest {
   void Begin(double second, double loaded_at) {
     now_ = Clocks(second);
     port_ = {};
-    tenure_ = std::make_unique<JobTenure>(context(), "host",
-                                          Granted(kToken, record_), At(loaded_at));
+    tenure_ = std::make_unique<JobTenure>(
+        context(), "host", Granted(kToken, record_), At(loaded_at));
     Settle();
   }
   // Answers requests, as far as the three switches allow.

@@ -183,21 +183,21 @@ class StaleFounderTest : public SalvageTest {
 
 TEST_F(StaleFounderTest, FoundersPreferTheValuesOfALaterCluster) {
   for (const std::string last_write : {"new", ""}) {
-  for (const int stale : {2, 3}) {
-    const int current = 5 - stale;
-    StartWithOldValue(3, /*seed=*/1);
-    Lose({2, 3});
-    cluster_.Deliver(1, RecoveryOrdered());
-    Restart(current);
-    Store(1, "k", last_write);
-    cluster_.Run(absl::Seconds(5));
-    cluster_.Kill(1);
-    Restart(stale);
-    cluster_.Run(absl::Seconds(2));
-    RestartWithoutLog(1);
-    EXPECT_EQ(ValueOf(current, "k"), last_write) << stale;
-    EXPECT_THAT(OrphansOf(stale), ElementsAre("k=old"));
-  }
+    for (const int stale : {2, 3}) {
+      const int current = 5 - stale;
+      StartWithOldValue(3, /*seed=*/1);
+      Lose({2, 3});
+      cluster_.Deliver(1, RecoveryOrdered());
+      Restart(current);
+      Store(1, "k", last_write);
+      cluster_.Run(absl::Seconds(5));
+      cluster_.Kill(1);
+      Restart(stale);
+      cluster_.Run(absl::Seconds(2));
+      RestartWithoutLog(1);
+      EXPECT_EQ(ValueOf(current, "k"), last_write) << stale;
+      EXPECT_THAT(OrphansOf(stale), ElementsAre("k=old"));
+    }
   }
 }
 

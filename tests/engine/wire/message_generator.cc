@@ -231,8 +231,11 @@ Message MessageGenerator::DrawMessage(size_t kind) {
                           [this] {
                             return Predecessor{DrawCluster(), DrawNode()};
                           }),
-                      .offered = {{DrawCluster(), term, index}, DrawList(Memory::kPastMax, [this] { return DrawCluster(); }), DrawBool()},
- .members = DrawFacts(),
+                      .offered = {{DrawCluster(), term, index},
+                                  DrawList(Memory::kPastMax,
+                                           [this] { return DrawCluster(); }),
+                                  DrawBool()},
+                      .members = DrawFacts(),
                       .cluster_name = DrawBytes(0, limits::kNameBytesMax)};
     case 6:
       return VoteRequest{.term = term,

@@ -38,7 +38,8 @@ TEST(CallGateTest, AwaitsOnlyTheCallsOfOtherThreads) {
     gate.CountCaller(1);
     gate.AwaitCallers();
   });
-  EXPECT_EQ(end.wait_for(std::chrono::milliseconds(20)), std::future_status::timeout);
+  EXPECT_EQ(end.wait_for(std::chrono::milliseconds(20)),
+            std::future_status::timeout);
   gate.CountCaller(-1);
   EXPECT_EQ(end.wait_for(std::chrono::minutes(1)), std::future_status::ready);
 }

@@ -211,9 +211,11 @@ Asked AskOrRefuse(const ClientOptions& options, RequestBody body,
   const WaitDeadline deadline = WaitDeadline::After(options.timeout);
   const bool ends_agent = request.is<LeaveRequest, StopRequest>();
   const Agents agents = AgentsOf(options);
-  const LocalClient::ConnectOptions how = {.timeout = deadline.left(), .is_interrupted = Interrupted};
+  const LocalClient::ConnectOptions how = {.timeout = deadline.left(),
+                                           .is_interrupted = Interrupted};
   const absl::StatusOr<std::unique_ptr<LocalClient>> client =
-      ends_agent ? agents.ConnectTo(FindNamedAgent(agents), how) : agents.Connect(how);
+      ends_agent ? agents.ConnectTo(FindNamedAgent(agents), how)
+                 : agents.Connect(how);
   if (!client.ok()) return refuse(NoAnswer(client.status()));
   FileDescriptor process;
   if (ends_agent && !(*client)->is_remote()) {

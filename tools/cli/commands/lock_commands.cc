@@ -283,9 +283,11 @@ ExitCode SetValue(const ClientOptions& options, const LockArguments& arguments,
                    .text = "it records the ticks of a scheduled job, which "
                            "could then repeat; use another key"});
   }
-  const Asked asked = ActOnLock(options,
-      GrantRequest{arguments.key, proof->token, proof->owner,
-                   GrantRequest::Write{value, stays}}, doing);
+  const Asked asked =
+      ActOnLock(options,
+                GrantRequest{arguments.key, proof->token, proof->owner,
+                             GrantRequest::Write{value, stays}},
+                doing);
   if (!asked.reply.has_value()) return asked.exit_code;
   return Finish(WriteDone(options, "set", arguments, FencingToken()));
 }

@@ -23,10 +23,11 @@ std::vector<std::string> JobCommand::Arguments() const {
 }
 
 uint64_t JobCommand::Hash() const {
-  if (!line.has_value()) return Checksum(absl::StrCat(OwnUser(), "\n", absl::StrJoin(words, "\n")));
+  if (!line.has_value())
+    return Checksum(absl::StrCat(OwnUser(), "\n", absl::StrJoin(words, "\n")));
   const std::string& user = line->user.empty() ? OwnUser() : line->user;
-  return Checksum(absl::StrCat(user, "\n", line->command, "\n",
-                               line->input, "\n", line->variables.hash()));
+  return Checksum(absl::StrCat(user, "\n", line->command, "\n", line->input,
+                               "\n", line->variables.hash()));
 }
 
 }  // namespace cachalot::tools

@@ -91,7 +91,8 @@ void Watchdog::Turn() {
   if (state_->has_command_ended && (state_->is_lost || !FollowInterruption())) {
     if (state_->is_disarmed && !state_->has_terminated) return Finish();
     HandleLeftovers();
-    if (!state_->has_terminated && !OutlivesItsShell()) state_->has_only_leftovers = true;
+    if (!state_->has_terminated && !OutlivesItsShell())
+      state_->has_only_leftovers = true;
   }
   if (had_killed || HasPassed(kill_at_)) Kill();
   if (HasPassed(over_at_) && !state_->is_over) {
@@ -247,7 +248,8 @@ bool Watchdog::FollowInterruption() {
   if (!state_->is_interrupted) return false;
   // A process that a signal handler has left behind has not got the signal.
   const auto is_in_session = [](pid_t pid) { return getsid(pid) == getsid(0); };
-  if (!interrupted_.empty() && std::ranges::none_of(interrupted_, is_in_session))
+  if (!interrupted_.empty() &&
+      std::ranges::none_of(interrupted_, is_in_session))
     return false;
   // A shell's background commands ignore SIGINT, and nohup's ignore SIGHUP.
   if (std::exchange(forwarded_, SIGTERM) != SIGTERM) signalled_.clear();
