@@ -85,7 +85,7 @@ void WorkScope::CountAsRunner(bool is_runner) {
       std::exchange(is_runner_, is_runner) == is_runner)
     return;
   service_->work().CountRunner(is_runner ? 1 : -1);
-  service_->gate().CountCaller(is_runner ? 1 : -1);
+  service_->gate().CountCaller(is_runner ? 1 : -1, thread_);
 }
 
 void WorkScope::AwaitEnds() {

@@ -70,11 +70,10 @@ absl::Status CallGate::BeginPostedCall() {
                    "answers before making more calls"));
 }
 
-void CallGate::CountCaller(int change) {
+void CallGate::CountCaller(int change, std::thread::id thread) {
   std::unique_lock lock(mutex_);
   callers_ += change;
-  const auto calls =
-      calls_by_thread_.try_emplace(std::this_thread::get_id()).first;
+  const auto calls = calls_by_thread_.try_emplace(thread).first;
   calls->second += change;
   if (calls->second == 0) calls_by_thread_.erase(calls);
   if (change < 0 && calls_by_thread_.size() <= 1) has_changed_.notify_all();

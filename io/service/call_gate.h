@@ -37,7 +37,9 @@ class CallGate {
                               const std::stop_token& stop);
   // Waits until no CallerScope of another thread is left. After Stop().
   void AwaitCallers();
-  void CountCaller(int change);
+  // `thread` is where the call began. A fiber may end it in another.
+  void CountCaller(int change,
+                   std::thread::id thread = std::this_thread::get_id());
   bool is_stopped();
 
   void NoteReady(bool is_ready) { Set(is_ready_, is_ready); }
