@@ -415,6 +415,7 @@ mutants(
             "//engine/lifecycle:salvage.cc": ["older_values_stay_pending"],
             "//engine/lifecycle:value_restore.cc": [
                 "erased_value_returns",
+                "recovery_ignores_the_end_of_the_log",
                 "stale_founder_restores_first",
                 "values_kept_only_in_memory",
             ],
@@ -423,9 +424,6 @@ mutants(
             "//engine/birth:birth.cc": ["survivor_ignored_by_empty_founders"],
             "//engine/lifecycle:bootstrap.cc": ["proof_without_its_quarantine"],
             "//engine/lifecycle:metadata.cc": ["backup_without_its_lead"],
-            "//engine/lifecycle:value_restore.cc": [
-                "recovery_ignores_the_end_of_the_log",
-            ],
             "//engine/locks:restore_progress.cc": ["table_opens_during_a_restore"],
         },
         "//tests/engine/node:births_test": {
