@@ -115,13 +115,8 @@ void LeaseHolder::Release(FastInstant now, RequestId number,
                           ReleaseRequest&& body, Lease& lease) {
   Call& call =
       Begin(now, number, MakeRelease(std::move(body), lease.is_portable));
-  call.give_up_at = call.answer_by;
-  if (lease.is_portable) {
-    call.give_up_at =
-        std::max({call.answer_by, lease.lease_end, now + lease.ttl});
-  } else {
-    ++immovable_;
-  }
+  call.give_up_at = ReleaseOf(now, lease).give_up_at;
+  if (!lease.is_portable) ++immovable_;
   // Validity ends before the release is sent.
   Lose(now, lease, LossReason::kReleased);
   SendCall(now, number, call);
@@ -151,7 +146,7 @@ void LeaseHolder::Close(FastInstant now, LossReason reason) {
   const FastInstant end = now + options_.request_timeout;
   for (OwedRelease& release : give_backs_) release.give_up_at = end;
   for (auto& [number, call] : calls_) {
-    if (call.give_up_at == FastInstant::Never()) continue;
+    if (!call.is_clean_up()) continue;
     call.give_up_at = std::min(call.give_up_at, end);
     SetTimer(call_timers_, number, call.due, std::min(call.due, end));
   }
@@ -459,7 +454,7 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
                                     std::move(lock.also),
                                     std::move(cancel->idempotency_key)},
               .is_portable = true},
-             now + patience);
+             ReleaseUntil(now + patience));
   }
 }
 

@@ -184,6 +184,9 @@ class LeaseHolder final : private LeaseSharing::Holder {
   // Ends its validity, and tells the application.
   void Lose(FastInstant now, Lease& lease, LossReason reason);
   void GiveUp(FastInstant now, Lease& lease, LossReason reason) override;
+  // Until when a portable lock is worth releasing, if this holder's requests
+  // keep it until `lease_end`.
+  FastInstant ReleaseUntil(FastInstant lease_end) const;
   OwedRelease ReleaseOf(FastInstant now, const Lease& lease) const;
   void OnClusterChanged(FastInstant now, ClusterId former);
   // The call needs the agent to have the lock. Ends no lease.

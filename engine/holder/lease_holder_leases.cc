@@ -96,8 +96,9 @@ void LeaseHolder::OnLateGrant(FastInstant now, const Sent& sent,
     return;
   }
   if (reply.is_portable) {
-    return give_backs_.push_back(
-        {{sent.key, token}, /*is_portable=*/true, now + sent.ttl});
+    return give_backs_.push_back({{sent.key, token},
+                                  /*is_portable=*/true,
+                                  ReleaseUntil(now + sent.ttl)});
   }
   if (call != calls_.end()) call->second.given_up.push_back(token);
   pending_.SendOnly(
@@ -355,15 +356,20 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
   stalled_since_ = FastInstant::Never();
 }
 
+FastInstant LeaseHolder::ReleaseUntil(FastInstant lease_end) const {
+  // The agent renews the lock of a job for as long as its process lives.
+  const bool is_renewed = options_.role == HolderRole::kJob && !is_closed_;
+  return is_renewed ? FastInstant::Never() : lease_end;
+}
+
 OwedRelease LeaseHolder::ReleaseOf(FastInstant now, const Lease& lease) const {
   const FastInstant timeout = now + options_.request_timeout;
+  const FastInstant end = std::max({timeout, lease.lease_end, now + lease.ttl});
   return {.body = {.key = lease.key,
                    .token = lease.token,
                    .is_lost = lease.is_handed_out()},
           .is_portable = lease.is_portable,
-          .give_up_at = lease.is_portable ? std::max({timeout, lease.lease_end,
-                                                      now + lease.ttl})
-                                          : timeout};
+          .give_up_at = lease.is_portable ? ReleaseUntil(end) : timeout};
 }
 
 void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {

@@ -884,6 +884,7 @@ mutants(
             "//engine/holder:lock_search.cc": ["search_ends_at_the_first_agent"],
             "//engine/holder:lease_holder_leases.cc": [
                 "job_renews_rarely",
+                "release_of_a_job_is_given_up",
                 "thin_belief_from_the_reply",
             ],
             "//engine/legacy:old_agent_link.cc": ["old_agent_trusted_for_long"],

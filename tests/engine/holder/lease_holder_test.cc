@@ -408,6 +408,31 @@ TEST_F(LeaseHolderTest, ARevocationTellsWhyAndByWhenToStop) {
               told_.reason == LossReason::kLeft);
 }
 
+TEST_F(LeaseHolderTest, AJobCleansUpAfterAnOutageThatOutlastsItsLease) {
+  holder_ = LeaseHolder({.role = HolderRole::kJob});
+  Hold();
+  Submit(2, AcquireRequest{.key = "other", .ttl = kLease});
+  down_ = {0};
+  Disconnect();
+  Pass(4 * kLease);
+  down_.clear();
+  Pass(absl::Seconds(5));
+  EXPECT_EQ(Count(kRelease), 2) << "a release and a cancellation";
+}
+
+TEST_F(LeaseHolderTest, AClosedJobGivesUpItsRelease) {
+  holder_ = LeaseHolder({.role = HolderRole::kJob});
+  Hold();
+  down_ = {0};
+  Disconnect();
+  Submit(2, ReleaseRequest{"key", token_});
+  Pass(2 * kLease);
+  EXPECT_FALSE(holder_.is_idle());
+  holder_.Close(now_, LossReason::kClosed);
+  Pass(HolderOptions().request_timeout);
+  EXPECT_TRUE(holder_.is_idle());
+}
+
 TEST_F(LeaseHolderTest, ALockThatBecomesSuspectNamesTheDenialOfItsRenewal) {
   holder_ = LeaseHolder({.role = HolderRole::kJob});
   Hold();
