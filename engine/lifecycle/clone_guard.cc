@@ -31,7 +31,8 @@ void SendObjection(NodeCore& core, Admission& admission,
 // be its clone, but promises of an earlier one show that its own disk was
 // reverted. Serving on would raise its term, and hide that after its next
 // start.
-bool BelievesObjection(const NodeCore& core, const Memory& memory,
+bool BelievesObjection(const NodeCore& core,
+                       const std::vector<Address>& unheard,
                        const Witness& witness, const Envelope& envelope) {
   const uint64_t start = Witness::ProcessNumber(1, 0);
   const uint64_t known = envelope.to_process / start;
@@ -39,9 +40,7 @@ bool BelievesObjection(const NodeCore& core, const Memory& memory,
   if (envelope.from == core.leader()) return true;
   if (!core.HasOnlyVote())
     return known < own && core.consensus.IsVoter(envelope.from);
-  // At a stored address is a member of this node, and not that member's clone.
-  return known < own ||
-         absl::c_linear_search(memory.peers, envelope.from_address);
+  return known < own || absl::c_linear_search(unheard, envelope.from_address);
 }
 
 std::vector<MemberFact>* FindGossip(Message& message) {
@@ -122,8 +121,8 @@ void CloneGuard::FilterGossip(NodeCore& core, Envelope& envelope,
   });
 }
 
-CloneGuard::Verdict CloneGuard::Check(NodeCore& core, const Memory& memory,
-                                      Witness& witness, Admission& admission,
+CloneGuard::Verdict CloneGuard::Check(NodeCore& core, Witness& witness,
+                                      Admission& admission,
                                       const Envelope& envelope,
                                       const Origin& origin) {
   if (MayBeOfAnotherLog(core, envelope)) return Verdict::kDrop;
@@ -153,13 +152,14 @@ CloneGuard::Verdict CloneGuard::Check(NodeCore& core, const Memory& memory,
   switch (witness.Hear(envelope, is_member)) {
     case Witness::Verdict::kCurrent:
       std::erase_if(conflicts_, is_sender);
+      if (envelope.to == core.id()) std::erase(unheard_, envelope.from_address);
       return Verdict::kAdmit;
     case Witness::Verdict::kSenderIsOutdated:
       SendObjection(core, admission, envelope, origin);
       break;
     case Witness::Verdict::kReceiverIsOutdated:
       if (!core.IsInService() ||
-          BelievesObjection(core, memory, witness, envelope))
+          BelievesObjection(core, unheard_, witness, envelope))
         return Verdict::kGiveUp;
       break;
   }

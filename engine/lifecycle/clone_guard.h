@@ -2,12 +2,12 @@
 #define ENGINE_LIFECYCLE_CLONE_GUARD_H_
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "engine/birth/witness.h"
 #include "engine/core/admission.h"
 #include "engine/core/node_core.h"
-#include "engine/types/memory.h"
 #include "engine/types/origin.h"
 
 namespace cachalot {
@@ -22,10 +22,14 @@ class CloneGuard {
     kGiveUp,  // this process is the outdated copy
   };
 
+  CloneGuard() = default;
+  // `peers`: the members in the metadata with which this process has started.
+  explicit CloneGuard(std::vector<Address> peers)
+      : unheard_(std::move(peers)) {}
+
   // For a message of another member.
-  Verdict Check(NodeCore& core, const Memory& memory, Witness& witness,
-                Admission& admission, const Envelope& envelope,
-                const Origin& origin);
+  Verdict Check(NodeCore& core, Witness& witness, Admission& admission,
+                const Envelope& envelope, const Origin& origin);
   // Removes the gossip that would give a running voter the address of its
   // clone.
   void FilterGossip(NodeCore& core, Envelope& envelope,
@@ -57,6 +61,9 @@ class CloneGuard {
   void NoteConflict(const NodeCore& core, const Envelope& envelope);
 
   std::vector<Conflict> conflicts_;  // at most kConflictsMax
+  // Those peers until they address this process. One that knows what the disk
+  // has lost objects at once, so a later objection can only be about a clone.
+  std::vector<Address> unheard_;
 };
 
 }  // namespace cachalot

@@ -162,6 +162,7 @@ void Node::RestoreWitness(const SavedState& saved) {
   const uint64_t process = Witness::ProcessNumber(
       metadata_.memory().starts, Random(core_.options.seed, "process").Next());
   witness_ = Witness(process, core_.consensus.promised(), saved.witnessed);
+  clones_ = CloneGuard(memory().peers);
   const Configuration& configuration = core_.consensus.configuration();
   std::vector<Voter> others;
   absl::c_set_union(configuration.voters, configuration.outgoing,

@@ -432,8 +432,7 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
 // A directory that was copied, or restored from a backup, brings an id back
 // without all that was promised under it (D5).
 bool Node::IsOfLatestProcess(const Envelope& envelope, const Origin& origin) {
-  switch (
-      clones_.Check(core_, memory(), witness_, admission_, envelope, origin)) {
+  switch (clones_.Check(core_, witness_, admission_, envelope, origin)) {
     case CloneGuard::Verdict::kAdmit:
       return true;
     case CloneGuard::Verdict::kDrop:

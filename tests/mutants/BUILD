@@ -383,6 +383,7 @@ mutants(
             "//engine/requests:request_router.cc": ["resumed_log_keeps_its_tokens"],
         },
         "//tests/engine/node:continuity_test": {
+            "//engine/lifecycle:clone_guard.cc": ["sole_voter_believes_a_late_objection"],
             "//engine/lifecycle:split_resolver.cc": ["voter_leaves_its_values_behind"],
         },
         "//tests/engine/node:split_resolver_test": {

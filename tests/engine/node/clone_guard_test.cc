@@ -39,7 +39,7 @@ class CloneGuardTest : public PartTest {
   }
   CloneGuard::Verdict Check(const Envelope& envelope, bool on_stream = true) {
     return guard_.Check(
-        core_, memory_, witness_, admission_, envelope,
+        core_, witness_, admission_, envelope,
         {envelope.from_address, envelope.from_address, on_stream});
   }
   // The member knows a promise that this process has not found on its disk.
@@ -64,7 +64,6 @@ class CloneGuardTest : public PartTest {
   }
   size_t Duplicates() const { return guard_.ListDuplicates(core_).size(); }
 
-  Memory memory_;
   Witness witness_{Process(5), Promised(), {}};
   Admission admission_{core_.options, now()};
   CloneGuard guard_;
@@ -88,6 +87,18 @@ TEST_F(CloneGuardTest, InServiceItBelievesItsLeaderOrAVotersEarlierKnowledge) {
   EXPECT_EQ(Object(3, /*starts=*/6), kDrop) << "that may be its own clone";
   EXPECT_EQ(Object(3, /*starts=*/4), kGiveUp);
   EXPECT_EQ(Object(4, /*starts=*/4), kDrop) << "that member has no vote";
+}
+
+TEST_F(CloneGuardTest, ASoleVoterBelievesAnEarlierMemberOnlyAtFirst) {
+  guard_ = CloneGuard({At(2)});
+  Lead();
+  OpenOwnSession();
+  Meet({2, 3});
+  EXPECT_EQ(Object(2, /*starts=*/6), kGiveUp);
+  EXPECT_EQ(Object(3, /*starts=*/6), kDrop) << "it has joined since the start";
+  EXPECT_EQ(Object(3, /*starts=*/4), kGiveUp);
+  EXPECT_EQ(Check(From(2)), kAdmit);
+  EXPECT_EQ(Object(2, /*starts=*/6), kDrop);
 }
 
 TEST_F(CloneGuardTest, AVoterInServiceKeepsItsStoredLogFromANonVoter) {

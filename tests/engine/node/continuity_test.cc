@@ -188,6 +188,22 @@ TEST_F(ContinuityTest, ASoleVoterAndItsCloneReportEachOther) {
             std::vector{TestCluster::AddressOf(1)});
 }
 
+TEST_F(ContinuityTest, ASoleVoterKeepsItsLogWhenItsMemberHasMetItsClone) {
+  StartMembers(2);
+  Store(1, "k", "v");
+  Lose({1});
+  Restart(1);
+  cluster_.Run(absl::Seconds(10));
+  const NodeId id = cluster_.node(1).id();
+  Isolate({1});
+  StartWith(4, cluster_.DiskOf(1));
+  cluster_.Run(absl::Seconds(20));
+  Isolate({});
+  cluster_.Run(absl::Minutes(1));
+  EXPECT_EQ(cluster_.node(1).id(), id);
+  EXPECT_FALSE(cluster_.node(1).Diagnose().duplicates.empty());
+}
+
 TEST_F(ContinuityTest, OfTwoClustersWithValuesTheAdministratorEndsEither) {
   for (const int chosen : {1, 6}) {
     cluster_ = TestCluster();
