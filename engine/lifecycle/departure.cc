@@ -38,19 +38,21 @@ void TellOfAbsentMembers(NodeCore& core, const VoteNeed& need) {
 
 }  // namespace
 
-bool Departure::Begin(NodeCore& core, const LeaveRequested& event) {
+bool Departure::Begin(NodeCore& core, const LeaveRequested& event,
+                      bool is_bound) {
   // A process without a log cannot keep its vote when it ends.
   is_forced_ |= event.is_forced || was_kicked_ ||
                 (event.comes_back && !core.options.keeps_log);
-  if (core.phase == Phase::kLeaving) {
-    // It was to pause, and now it is to leave for good.
-    comes_back_ = comes_back_ && event.comes_back;
-    return false;
+  if (leave_by_ == SlowInstant::Never()) {
+    leave_by_ = core.now.slow + core.options.lease.leave_timeout;
+    comes_back_ = core.options.keeps_log && !was_kicked_;
   }
-  comes_back_ = event.comes_back && core.options.keeps_log && !was_kicked_;
+  // A request to leave for good overrides one to pause.
+  comes_back_ = comes_back_ && event.comes_back;
+  if (core.phase == Phase::kLeaving || (is_bound && core.now.slow < leave_by_))
+    return false;
   core.Note([&] { return comes_back_ ? "asked to pause" : "asked to leave"; });
   core.phase = Phase::kLeaving;
-  leave_by_ = core.now.slow + core.options.lease.leave_timeout;
   core.client.Leave(core.now.fast,
                     was_kicked_ ? LossReason::kKicked : LossReason::kLeft);
   return true;

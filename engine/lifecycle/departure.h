@@ -25,8 +25,15 @@ class Departure {
   explicit Departure(SlowInstant now) : next_leave_intent_(now) {}
 
   // Enters Phase::kLeaving and closes the session. False if that was done
-  // before.
-  bool Begin(NodeCore& core, const LeaveRequested& event);
+  // before, or is postponed because the node `is_bound` to a bootstrap that
+  // counts on its vote. The timeout runs from the first call.
+  bool Begin(NodeCore& core, const LeaveRequested& event,
+             bool is_bound = false);
+  // Whether Begin() has to be repeated.
+  bool IsPostponed(const NodeCore& core) const {
+    return leave_by_ != SlowInstant::Never() &&
+           (core.phase == Phase::kSeeking || core.phase == Phase::kMember);
+  }
   enum class Verdict : uint8_t { kWait, kGo, kStay };
   // kGo once nobody needs this node any more. Until then it asks the leader for
   // permission, or hands over the leadership. When the time is up, kStay if its

@@ -382,6 +382,8 @@ void Node::Settle() {
   admin_.FireOrders(core_);
   // The last lock may have been given back just now.
   if (core_.phase == Phase::kLeaving) FireLeave();
+  if (departure_.IsPostponed(core_))
+    Handle(LeaveRequested{.comes_back = departure_.comes_back()});
   core_.roster.NoteVoters(core_.consensus.configuration());
   survey_.Fire(core_);
   duties_.ReviewVoters(core_);

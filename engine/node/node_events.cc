@@ -149,7 +149,7 @@ void Node::Handle(const RequestWithdrawn& event) {
 }
 
 void Node::Handle(const LeaveRequested& event) {
-  if (!departure_.Begin(core_, event)) return;
+  if (!departure_.Begin(core_, event, bootstrap_.birth().is_bound())) return;
   bootstrap_.Stop();
   FireLeave();
 }

@@ -442,6 +442,7 @@ mutants(
                 "repeated_order_begins_again",
                 "uncommitted_cluster_kept_by_joiners",
             ],
+            "//engine/lifecycle:departure.cc": ["bound_founder_leaves_at_once"],
             "//engine/lifecycle:loss_recovery.cc": [
                 "hopeless_by_old_votes",
                 "loss_known_by_its_own_memory_alone",

@@ -885,6 +885,39 @@ TEST_F(BirthsTest, ABirthIsRememberedBeforeItIsAgreedTo) {
   EXPECT_EQ(wrong, 0);
 }
 
+class BoundFounderTest : public BirthsTest {
+ protected:
+  // Founder 2 is asked to leave while only the acceptance of 3 is missing.
+  void SetUp() override {
+    cluster_.filter = [this](int from, const Address&,
+                             const std::string& bytes) {
+      const bool accepts =
+          std::holds_alternative<BirthAcceptance>(Decode(bytes)->message);
+      has_accepted_ |= accepts && from == 2;
+      return !accepts || from == 2;
+    };
+    for (const int i : {1, 2, 3}) StartWithMemory(i, {"n1", "n2", "n3"});
+    ASSERT_TRUE(cluster_.RunUntil([this] { return has_accepted_; }));
+    cluster_.Deliver(2, LeaveRequested());
+  }
+
+  bool has_accepted_ = false;
+};
+
+TEST_F(BoundFounderTest, LeavesTheNewClusterWithoutItsVote) {
+  const NodeId id = cluster_.node(2).id();
+  cluster_.filter = nullptr;
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.has_left(2); }));
+  const Configuration& voters = cluster_.node(1).consensus().configuration();
+  EXPECT_FALSE(voters.voters.empty());
+  EXPECT_FALSE(voters.Contains(id));
+}
+
+TEST_F(BoundFounderTest, LeavesWhenTheInvitationLapses) {
+  cluster_.Run(Birth::Patience() + absl::Milliseconds(100));
+  EXPECT_TRUE(cluster_.has_left(2));
+}
+
 // It has agreed, and hears nothing of the birth until one of the others has
 // ended. Without its vote there is no majority.
 TEST_F(BirthsTest, AFounderThatMissedTheBirthTakesPartInIt) {
