@@ -28,6 +28,7 @@ Replicator::Source Consensus::AsSource() const {
 }
 
 void Consensus::BecomeLeader(SlowInstant now, Outbox& out) {
+  deferred_in_ = Term();
   ++counters_.elections_won;
   const Candidacy& candidacy = std::get<Candidacy>(role_);
   Leader leader = {

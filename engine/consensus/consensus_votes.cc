@@ -65,6 +65,7 @@ void Consensus::HearLeader(SlowInstant now, Term term, NodeId leader) {
     });
     BecomeFollower(now, term, leader);
   }
+  deferred_in_ = Term();
   NoteSilence(self_, std::exchange(last_heard_leader_, now), now);
   ResetElectionTimer(now);
 }
@@ -163,7 +164,8 @@ void Consensus::CountVotes(SlowInstant now, Outbox& out) {
 }
 
 // Rule 36: of two voters that stand at about the same time, one waits. It does
-// so once in a term, or a candidate that cannot win would hold up the others.
+// so once in a term without a leader, or a candidate that cannot win would hold
+// up the others.
 void Consensus::DeferTo(SlowInstant now, NodeId candidate,
                         const VoteRequest& request) {
   if (request.term <= deferred_in_ || !MayStand()) return;

@@ -899,6 +899,9 @@ mutants(
                 "outage_delays_the_next_failover",
             ],
         },
+        "//tests/engine/consensus:promptness_test": {
+            "//engine/consensus:consensus_votes.cc": ["false_alarm_splits_the_next_vote"],
+        },
         "//tests/engine/consensus:zones_test": {
             "//engine/consensus:voters.cc": [
                 "unsteady_zone_takes_votes",

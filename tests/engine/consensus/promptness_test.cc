@@ -42,6 +42,19 @@ TEST(PromptnessTest, AVoterWaitsOnceInATermForACandidateThatItSupports) {
   EXPECT_LE(TimeLeft(lone), kTimeout);
 }
 
+TEST(PromptnessTest, AVoterWaitsAgainAfterItHasHeardItsLeader) {
+  LoneConsensus lone = FollowerAmong({1, 2, 3});
+  for (int silence = 0; silence < 2; ++silence) {
+    lone.Pass(lone.machine().election_timeout());
+    const SlowInstant before = lone.machine().NextDeadline();
+    lone.Receive(3, PreVote(1));
+    EXPECT_GT(lone.machine().NextDeadline(), before) << silence;
+    lone.Receive(2, Append{.term = Term(1),
+                           .previous_index = LogIndex(1),
+                           .previous_term = Term(1)});
+  }
+}
+
 TEST(PromptnessTest, OfTwoCandidatesTheLongerLogOrElseTheLowerIdGoesOn) {
   const auto goes_on = [](uint64_t rival, uint64_t last_index) {
     LoneConsensus lone = FollowerAmong({1, 2, 3, 4, 5}, /*node=*/3);
