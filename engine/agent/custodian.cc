@@ -862,8 +862,19 @@ void Custodian::Learn(const Now& now, Custody& custody,
 
 void Custodian::OnSession(const AnnounceSession& session) {
   features_ = session.features;
-  if (session.session != SessionId()) node_ = session.session.node;
   grants_.OnSession(session);
+  if (session.session == SessionId()) return;
+  const NodeId former = std::exchange(node_, session.session.node);
+  if (former.IsNone() || former == node_) return;
+  // The node has started over, and has reported only the grants that it had.
+  for (const FencingToken token : grants_.ListTokens()) {
+    Custody* const lock = grants_.Find(token);
+    if (lock == nullptr || lock->is_at_node() || lock->is_attached()) continue;
+    Learn(last_time_, *lock,
+          {.token = token,
+           .belief = Belief::kLost,
+           .reason = LossReason::kDissolved});
+  }
 }
 
 // --- Leaving and time --------------------------------------------------------

@@ -853,7 +853,10 @@ mutants(
             ],
         },
         "//tests/engine/agent:attached_locks_test": {
-            "//engine/agent:custodian.cc": ["moved_lock_is_no_longer_portable"],
+            "//engine/agent:custodian.cc": [
+                "detached_lock_outlasts_its_cluster",
+                "moved_lock_is_no_longer_portable",
+            ],
             "//engine/agent:custodian_shared.cc": ["expiry_reported_as_a_move"],
         },
         "//tests/engine/agent:custodian_test": {

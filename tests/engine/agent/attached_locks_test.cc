@@ -89,6 +89,21 @@ TEST_F(AttachedLocksTest, ASharedRenewalMovesItsAnchorAtMostOnce) {
   EXPECT_EQ(OutcomeOf(last_id_), Outcome::kUnavailable);
 }
 
+TEST_F(AttachedLocksTest, ADetachedLockOutlastsASessionButNotItsCluster) {
+  const auto open = [this](const SessionId& session) {
+    custodian_.OnSession({.session = session,
+                          .belief_end = now_.fast + kLease,
+                          .features = kAllFeatures});
+  };
+  open({NodeId{1, 1}, 1});
+  Share();
+  RevokeLock();
+  open({NodeId{1, 1}, 2});
+  EXPECT_NE(custodian_.FindGrant(kLock), nullptr);
+  open({NodeId{2, 2}, 1});
+  EXPECT_EQ(custodian_.FindGrant(kLock), nullptr);
+}
+
 TEST_F(AttachedLocksTest, AWriteIsRefusedIfItsLockCannotBeTakenBack) {
   Share();
   const uint64_t write = Write();
