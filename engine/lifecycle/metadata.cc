@@ -17,8 +17,13 @@ constexpr absl::Duration PeersInterval() { return absl::Seconds(5); }
 
 // With wide steps that is 17 s of the clock. A restart would put the tokens
 // there, so the memory passes the clock only by as much as dense steps need.
-uint64_t TokensAhead(const TokenClock& clock, uint64_t heard, uint64_t step) {
-  if (clock.lead > 0) return kGrantsAhead * step;
+uint64_t TokensAhead(const NodeCore& core, const TokenClock& clock,
+                     uint64_t heard) {
+  const uint64_t step = core.table().token_step();
+  // The table cannot tell, because an empty or early copy has wide steps too.
+  const bool has_wide_steps = core.client.has_session() &&
+                              (core.client.features() & kFeatureRecovery) == 0;
+  if (clock.lead > 0 && has_wide_steps) return kGrantsAhead * step;
   return std::clamp(clock.wall - std::min(heard, clock.wall),
                     kGrantsAhead * TokenCounter::kDenseStep,
                     kGrantsAhead * step);
@@ -125,8 +130,7 @@ bool Metadata::NoteTokens(const NodeCore& core) {
   const uint64_t remembered = memory_.tokens_seen.number();
   const uint64_t heard =
       std::max(core.table().last_token(), core.client.tokens_seen()).number();
-  const uint64_t ahead =
-      TokensAhead(Clock(core), heard, core.table().token_step());
+  const uint64_t ahead = TokensAhead(core, Clock(core), heard);
   const bool is_ahead = heard == 0 || heard + ahead / 2 <= remembered;
   const bool is_enough = is_ahead && tokens_seen_.number() <= remembered;
   if (is_enough || remembered >= limits::kTokenFloorMax) return false;

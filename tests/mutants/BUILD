@@ -386,6 +386,9 @@ mutants(
             "//engine/lifecycle:clone_guard.cc": ["sole_voter_believes_a_late_objection"],
             "//engine/lifecycle:split_resolver.cc": ["voter_leaves_its_values_behind"],
         },
+        "//tests/engine/node:metadata_test": {
+            "//engine/lifecycle:metadata.cc": ["restarts_multiply_the_token_lead"],
+        },
         "//tests/engine/node:split_resolver_test": {
             "//engine/lifecycle:cluster_stake.cc": ["merge_puts_tokens_ahead"],
         },

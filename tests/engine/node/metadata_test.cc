@@ -206,6 +206,16 @@ TEST_F(MetadataTest, TheLeadEndsWhenTheWallClockHasPassedTheTokens) {
   EXPECT_EQ(disk_.token_lead, 0);
 }
 
+TEST_F(MetadataTest, AMemberWithoutATableAddsLittleToALead) {
+  core_.options.memory.emplace();
+  Join();
+  core_.client.Join(core_.now.fast, FencingToken(kDay));
+  ASSERT_TRUE(Saves());
+  ASSERT_GT(disk_.token_lead, 0);
+  EXPECT_GT(disk_.tokens_seen, FencingToken(kDay));
+  EXPECT_LT(disk_.tokens_seen, FencingToken(kDay + 1'000'000'000));
+}
+
 TEST_F(MetadataTest, TellsItsFormerVotesOnlyWhereTheyCount) {
   const QuorumMonitor monitor(core_.options.consensus);
   const auto answer = [&](ClusterId sought, int voter) {
