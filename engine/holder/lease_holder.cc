@@ -454,7 +454,7 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
                                     std::move(lock.also),
                                     std::move(cancel->idempotency_key)},
               .is_portable = true},
-             ReleaseUntil(now + patience));
+             now + patience);
   }
 }
 

@@ -98,7 +98,7 @@ void LeaseHolder::OnLateGrant(FastInstant now, const Sent& sent,
   if (reply.is_portable) {
     return give_backs_.push_back({{sent.key, token},
                                   /*is_portable=*/true,
-                                  ReleaseUntil(now + sent.ttl)});
+                                  now + sent.ttl});
   }
   if (call != calls_.end()) call->second.given_up.push_back(token);
   pending_.SendOnly(
