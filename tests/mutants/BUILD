@@ -36,7 +36,6 @@ mutants(
             "//engine/agent:ownership.cc": ["job_released_by_another_client"],
             "//engine/birth:majority_watch.cc": ["lost_majority_not_reported"],
             "//engine/birth:witness.cc": ["unsaved_promise_witnessed"],
-            "//engine/client:client.cc": ["locks_taken_into_the_next_session"],
             "//engine/client:client_session.cc": [
                 "belief_from_the_arrival_of_the_answer",
                 "keep_alive_comes_late",
@@ -97,7 +96,6 @@ mutants(
                 "vote_for_a_shorter_log",
                 "vote_sent_before_its_save",
             ],
-            "//engine/consensus:log.cc": ["truncated_configuration_stays"],
             "//engine/consensus:voters.cc": [
                 "application_votes_beside_agents",
                 "diskless_member_votes_among_disks",
@@ -471,10 +469,23 @@ mutants(
             "//engine/types:memory.cc": [
                 "birth_vote_comes_back_from_the_disk",
                 "birth_votes_forgotten",
-                "past_clusters_forgotten",
-                "persons_word_forgotten",
                 "votes_come_back_from_the_disk",
             ],
+        },
+        "//tests/engine/types:memory_test": {
+            "//engine/types:memory.cc": [
+                "past_clusters_forgotten",
+                "persons_word_forgotten",
+            ],
+        },
+        "//tests/engine/consensus:loss_detector_test": {
+            "//engine/consensus:loss_detector.cc": ["packet_loss_is_not_detected"],
+        },
+        "//tests/engine/consensus:log_test": {
+            "//engine/consensus:log.cc": ["truncated_configuration_stays"],
+        },
+        "//tests/engine/client:client_test": {
+            "//engine/client:client.cc": ["locks_taken_into_the_next_session"],
         },
         "//tests/engine/node:cluster_name_test": {
             "//engine/core:admission.cc": ["other_name_admitted"],
@@ -781,7 +792,6 @@ mutants(
             "//engine/core:leader_duties.cc": ["expiries_wait_as_long_as_the_pause"],
             "//engine/node:node_events.cc": ["dead_leader_awaited"],
             "//engine/core:voter_health.cc": ["free_vote_waits"],
-            "//engine/consensus:loss_detector.cc": ["packet_loss_is_not_detected"],
         },
         "//tests/sim/clients:linearizability_test": {
             "//sim/clients:linearizability.cc": ["judge_lets_leases_end_at_once"],

@@ -64,6 +64,13 @@ TEST(ClusterMemoryTest, TheFormerClusterTakesItsVotesAndItsEndIntoThePast) {
   EXPECT_EQ(memory, (Memory{.cluster = kNew, .past = {former}}));
 }
 
+TEST(ClusterMemoryTest, TheLossOfTheFormerClusterIsRemembered) {
+  Memory memory = {.cluster = kOld, .is_lost = true};
+  memory.GoTo(kNew);
+  const PastCluster former = {.cluster = kOld, .is_lost = true};
+  EXPECT_EQ(memory, (Memory{.cluster = kNew, .past = {former}}));
+}
+
 TEST(ClusterMemoryTest, AFullPastDropsAnUnfinishedBirthBeforeTheOldest) {
   Memory memory = WithFullPast();
   memory.AgreeToBirth(kOld, kOne, 7);
