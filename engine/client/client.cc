@@ -306,7 +306,7 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
   if (state() == State::kOpening && reply.sequence == Sequence())
     return core_.session.set_refusal(LimitText(reply.limit));
   if (!LockRequests(core_, requests_, grants_, now).OnAnswered(reply))
-    CloseAndReplaceSession(now);
+    DrainSession(now, LossReason::kRevoked);
 }
 
 // The node has no such grant, but its agent answers for it

@@ -96,6 +96,7 @@ void HeldGrants::Expire(ClientCore& core, OutstandingRequests& requests,
   const std::string key = grant.key;
   const FencingToken token = grant.token;
   const bool is_lent = grant.is_lent;
+  has_lost_lent_grant_ |= is_lent && !grant.is_portable;
   Lose(core, token,
        grant.is_revoked() ? LossReason::kRevoked : LossReason::kExpired,
        grant.revoke_reason);

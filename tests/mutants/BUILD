@@ -487,6 +487,10 @@ mutants(
         "//tests/engine/client:client_test": {
             "//engine/client:client.cc": ["locks_taken_into_the_next_session"],
         },
+        "//tests/engine/client:session_changes_test": {
+            "//engine/client:held_grants.cc": ["expired_lent_lock_closed"],
+            "//engine/client:client.cc": ["forgotten_request_frees_lent_locks"],
+        },
         "//tests/engine/node:cluster_name_test": {
             "//engine/core:admission.cc": ["other_name_admitted"],
         },

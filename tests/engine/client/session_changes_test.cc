@@ -199,5 +199,29 @@ TEST_F(SessionChangeTest, ASessionWithALentLockIsLeftToExpire) {
   }
 }
 
+TEST_F(SessionChangeTest, ALentLockThatExpiredEarlierCountsToo) {
+  lone_.Open();
+  TakeThree();
+  lone_.Submit(
+      AcquireRequest{.key = "a", .ttl = absl::Seconds(1), .is_lent = true});
+  lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kOk, 20);
+  lone_.Pass(absl::Seconds(1));
+  ASSERT_EQ(client().held_count(), 3);
+  lone_.Pass(LoneClient::Options().session_ttl);
+  EXPECT_THAT(events_, ElementsAre("opened 1", "lost 1"));
+  EXPECT_EQ(lone_.CountOf<CloseSession>(), 0);
+}
+
+TEST_F(SessionChangeTest, AForgottenRequestDoesNotFreeALentLock) {
+  lone_.Open();
+  lone_.Submit(
+      AcquireRequest{.key = "a", .ttl = absl::Minutes(1), .is_lent = true});
+  lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kOk, 20);
+  lone_.Wait("b", absl::Minutes(1));
+  lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kWithdrawn);
+  EXPECT_THAT(events_, ElementsAre("opened 1", "lost 1"));
+  EXPECT_EQ(lone_.CountOf<CloseSession>(), 0);
+}
+
 }  // namespace
 }  // namespace cachalot
