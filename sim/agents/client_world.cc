@@ -44,7 +44,7 @@ void ClientWorld::Started(const World& world, HostId host) {
       host, host,
       CustodianOptions{.lease = world.node(host)->options().lease,
                        .limits = options_.limits,
-                       .salt = world.steps() << 24,
+                       .salt = (host.value() << 56) + (world.steps() << 24),
                        .embedder = SharedBytes(options_.embedder_name)},
       judge_);
   if (options_.has_embedders && Listens(world, host)) {
