@@ -6,11 +6,13 @@
 #include <vector>
 
 #include "absl/container/btree_set.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/consensus/quorum.h"
 #include "engine/types/ids.h"
 #include "engine/types/member.h"
 #include "engine/types/saved_state.h"
+#include "engine/wire/codec.h"
 #include "sim/checkers/checkers.h"
 #include "sim/checkers/endings.h"
 #include "sim/judge/evidence.h"
@@ -19,6 +21,21 @@
 namespace cachalot::sim {
 namespace {
 
+// Whether the event says that an administrator has declared the node's cluster
+// lost, at this node or at its successor (engine/birth/README.md, B17).
+bool DeclaresLoss(const JudgedStep& step) {
+  if (std::holds_alternative<RecoveryOrdered>(step.event)) return true;
+  const auto* const frame = std::get_if<FrameReceived>(&step.event);
+  if (frame == nullptr) return false;
+  const absl::StatusOr<Envelope> envelope = Decode(frame->bytes);
+  const auto* const list =
+      envelope.ok() ? std::get_if<PushPull>(&envelope->message) : nullptr;
+  return list != nullptr &&
+         std::ranges::any_of(list->predecessors, [&](const Predecessor& lost) {
+           return lost.cluster == step.cluster;
+         });
+}
+
 // Whether the voters that a node knew when it gave up its cluster could elect a
 // leader, with its help (engine/birth/README.md, B9).
 bool CouldElect(const JudgedStep& step) {
@@ -26,7 +43,7 @@ bool CouldElect(const JudgedStep& step) {
   able.insert(step.process.node);
   // An administrator knows the real voters, also those that the node has
   // missed.
-  if (std::holds_alternative<RecoveryOrdered>(step.event) &&
+  if (DeclaresLoss(step) &&
       step.evidence.clusters.at(step.cluster).log.last() > LogIndex()) {
     if (!CanCommit(able, FindBindingVoters(step.evidence, step.cluster)))
       return false;
