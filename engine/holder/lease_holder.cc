@@ -116,7 +116,7 @@ void LeaseHolder::Release(FastInstant now, RequestId number,
   Call& call =
       Begin(now, number, MakeRelease(std::move(body), lease.is_portable));
   call.give_up_at = ReleaseOf(now, lease).give_up_at;
-  if (!lease.is_portable) ++immovable_;
+  StayForRelease(now, lease);
   // Validity ends before the release is sent.
   Lose(now, lease, LossReason::kReleased);
   SendCall(now, number, call);
@@ -438,7 +438,7 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
     searching_ = RequestId();
     chooser_.ForgetPassed();
   }
-  if (call.is_immovable_release()) --immovable_;
+  if (call.is_immovable_release()) --immovable_releases_;
   SetTimer(call_timers_, number, call.due, FastInstant::Never());
   calls_.erase(found);
   if (Lease* const lease = FindLease(unconfirmed)) {
@@ -460,10 +460,12 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
 
 // --- Connections -------------------------------------------------------------
 
-AgentChooser::Needs LeaseHolder::FindNeeds() const {
+AgentChooser::Needs LeaseHolder::FindNeeds(FastInstant now) const {
+  const bool must_stay =
+      immovable_leases_ > 0 || (immovable_releases_ > 0 && now < stay_until_);
   return {.is_busy = !is_idle() || !stranded_.empty(),
           .has_grants = !leases_.empty(),
-          .member = immovable_ > 0 ? immovable_at_ : NodeId(),
+          .member = must_stay ? immovable_at_ : NodeId(),
           .span = span_min_,
           .stalled_since = stalled_since_};
 }
@@ -502,7 +504,7 @@ void LeaseHolder::OnReply(FastInstant now, LinkId link, AgentReply&& reply) {
   if (reply.id == AgentChooser::kGreetingId) {
     const size_t closes = out_.closes.size();
     const ClusterId cluster = chooser_.cluster();
-    chooser_.OnGreeting(now, link, reply, FindNeeds(), out_);
+    chooser_.OnGreeting(now, link, reply, FindNeeds(now), out_);
     if (!cluster.IsNone() && cluster != chooser_.cluster())
       OnClusterChanged(now, cluster);
     return FollowChooser(now, closes);
@@ -635,7 +637,7 @@ void LeaseHolder::OnTime(FastInstant now) {
   }
   pending_.Flush(out_);
   const size_t closes = out_.closes.size();
-  chooser_.OnTime(now, FindNeeds(), out_);
+  chooser_.OnTime(now, FindNeeds(now), out_);
   FollowChooser(now, closes);
 }
 
@@ -668,6 +670,7 @@ void LeaseHolder::CheckInvariants() const {
   CHECK(std::exchange(timers, 0) == call_timers_.size());
   for (const OwedRelease& release : give_backs_)
     immovable += release.is_portable ? 0U : 1U;
+  CHECK(std::exchange(immovable, 0) == immovable_releases_);
   for (const auto& [token, lease] : leases_) {
     immovable += lease.is_portable ? 0U : 1U;
     if (lease.is_handed_out()) CHECK(lease.due <= lease.valid_until) << token;
@@ -677,7 +680,7 @@ void LeaseHolder::CheckInvariants() const {
     CHECK(deadline <= lease.due) << token;
   }
   CHECK(timers == lease_timers_.size());
-  CHECK(immovable == immovable_);
+  CHECK(immovable == immovable_leases_);
   sharing_.CheckInvariants(leases_);
 }
 

@@ -151,7 +151,7 @@ class LeaseHolder final : private LeaseSharing::Holder {
   void SendGiveBacks(FastInstant now);
   void Dispatch(FastInstant now, uint64_t id, AgentReply&& reply);
   void FollowChooser(FastInstant now, size_t closes_before);
-  AgentChooser::Needs FindNeeds() const;
+  AgentChooser::Needs FindNeeds(FastInstant now) const;
   static bool IsOwn(RequestId number);
   static void SetTimer(Timers& timers, RequestId number, FastInstant& due,
                        FastInstant at);
@@ -184,10 +184,9 @@ class LeaseHolder final : private LeaseSharing::Holder {
   // Ends its validity, and tells the application.
   void Lose(FastInstant now, Lease& lease, LossReason reason);
   void GiveUp(FastInstant now, Lease& lease, LossReason reason) override;
-  // Until when a portable lock is worth releasing, if this holder's requests
-  // keep it until `lease_end`.
-  FastInstant ReleaseUntil(FastInstant lease_end) const;
   OwedRelease ReleaseOf(FastInstant now, const Lease& lease) const;
+  // Keeps the holder with the only member that can release `lease`, if any.
+  void StayForRelease(FastInstant now, const Lease& lease);
   void OnClusterChanged(FastInstant now, ClusterId former);
   // The call needs the agent to have the lock. Ends no lease.
   void NoteUse(FastInstant now, FencingToken token, RequestId call);
@@ -219,8 +218,10 @@ class LeaseHolder final : private LeaseSharing::Holder {
       lease_timers_;
   std::deque<FencingToken> askers_;  // in the order of their turns
   // The leases and releases that cannot move, and the member that has them.
-  size_t immovable_ = 0;
+  size_t immovable_leases_ = 0;
+  size_t immovable_releases_ = 0;
   NodeId immovable_at_;
+  FastInstant stay_until_;  // for those releases
   absl::Duration span_min_ = absl::InfiniteDuration();
   FastInstant stalled_since_ = FastInstant::Never();
 

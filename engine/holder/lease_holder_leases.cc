@@ -63,7 +63,7 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
   lease.ttl = acquire.lock.ttl;
   lease.lease_end = sent.at + lease.ttl;
   if (!lease.is_portable) {
-    ++immovable_;
+    ++immovable_leases_;
     immovable_at_ = chooser_.active()->member();
   }
   // A retry can get a grant that was revoked meanwhile.
@@ -347,7 +347,7 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
     call.is_in_doubt = false;
     SetTimer(call_timers_, lease.request, call.due, now);
   }
-  if (!lease.is_portable) --immovable_;
+  if (!lease.is_portable) --immovable_leases_;
   sharing_.Unshare(*this, now, lease);
   SetTimer(lease, FastInstant::Never());
   leases_.erase(FindOldestFirst(leases_, lease.token));
@@ -356,25 +356,27 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
   stalled_since_ = FastInstant::Never();
 }
 
-FastInstant LeaseHolder::ReleaseUntil(FastInstant lease_end) const {
-  // The agent renews the lock of a job for as long as its process lives.
-  const bool is_renewed = options_.role == HolderRole::kJob && !is_closed_;
-  return is_renewed ? FastInstant::Never() : lease_end;
-}
-
 OwedRelease LeaseHolder::ReleaseOf(FastInstant now, const Lease& lease) const {
   const FastInstant timeout = now + options_.request_timeout;
   const FastInstant end = std::max({timeout, lease.lease_end, now + lease.ttl});
+  // The agent renews the lock of a job for as long as its process lives.
+  const bool is_renewed = options_.role == HolderRole::kJob && !is_closed_;
   return {.body = {.key = lease.key,
                    .token = lease.token,
                    .is_lost = lease.is_handed_out()},
           .is_portable = lease.is_portable,
-          .give_up_at = lease.is_portable ? ReleaseUntil(end) : timeout};
+          .give_up_at = is_renewed ? FastInstant::Never() : end};
+}
+
+void LeaseHolder::StayForRelease(FastInstant now, const Lease& lease) {
+  if (lease.is_portable) return;
+  ++immovable_releases_;
+  stay_until_ = now + options_.request_timeout + options_.answer_margin;
 }
 
 void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {
   give_backs_.push_back(ReleaseOf(now, lease));
-  if (!lease.is_portable) ++immovable_;
+  StayForRelease(now, lease);
   Lose(now, lease, reason);
 }
 

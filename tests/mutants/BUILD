@@ -905,6 +905,7 @@ mutants(
             ],
             "//engine/holder:lock_search.cc": ["search_ends_at_the_first_agent"],
             "//engine/holder:lease_holder_leases.cc": [
+                "immovable_release_is_given_up",
                 "job_renews_rarely",
                 "release_of_a_job_is_given_up",
                 "thin_belief_from_the_reply",

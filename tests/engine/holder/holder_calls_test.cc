@@ -64,7 +64,7 @@ TEST_F(HolderCallTest, RequestsCarryItsSecretAndItsFirstCredentials) {
   }
 }
 
-TEST_F(HolderCallTest, TheReleaseOfALockThatCannotMoveEndsWithItsTimeout) {
+TEST_F(HolderCallTest, TheReleaseOfALockThatCannotMoveEndsWithItsLease) {
   Ask();
   Grant(Last(kAcquire), kLease, /*is_portable=*/false);
   Disconnect();
@@ -72,6 +72,7 @@ TEST_F(HolderCallTest, TheReleaseOfALockThatCannotMoveEndsWithItsTimeout) {
   Submit(2, ReleaseRequest{"key", token_});
   Pass(absl::Seconds(6));
   EXPECT_EQ(OutcomeOf(2), kUnknown);
+  Pass(kLease);
   Disconnect();
   EXPECT_TRUE(holder_.is_idle());
 }

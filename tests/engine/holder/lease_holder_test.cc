@@ -624,6 +624,31 @@ TEST_F(LeaseHolderTest, ALockThatCannotMoveBindsItToItsAgentUntilTheRelease) {
   }
 }
 
+TEST_F(LeaseHolderTest, ALockThatCannotMoveIsReleasedAfterAnOutage) {
+  Ask();
+  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
+  down_ = {0, 1};
+  Disconnect();
+  Submit(2, ReleaseRequest{"key", token_});
+  Pass(kLease / 2);
+  EXPECT_EQ(OutcomeOf(2), Outcome::kUnknown);
+  down_ = {1};
+  Pass(kLease / 4);
+  EXPECT_EQ(Count(kRelease), 1);
+}
+
+TEST_F(LeaseHolderTest, AReleaseBindsItToAFailedAgentOnlyUntilTheTimeout) {
+  Ask();
+  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
+  down_ = {0};
+  Disconnect();
+  Submit(2, ReleaseRequest{"key", token_});
+  Pass(kLease / 2);
+  EXPECT_EQ(OutcomeOf(2), Outcome::kUnknown);
+  ASSERT_NE(holder_.chooser().active(), nullptr);
+  EXPECT_EQ(agent(), 1);
+}
+
 TEST_F(LeaseHolderTest, TheRenewalOfALostLockIsNotRepeated) {
   greetings_[0].version = 0;
   Ask();
