@@ -171,6 +171,7 @@ void HeldGrants::Lose(ClientCore& core, FencingToken token, LossReason reason,
 }
 
 void HeldGrants::LoseAll(ClientCore& core, LossReason reason) {
+  has_lost_lent_grant_ = false;
   while (!grants_.empty()) Lose(core, grants_.begin()->first, reason);
   next_batch_ = FastInstant::Never();
 }

@@ -69,8 +69,9 @@ class HeldGrants {
   // Loses some, because the session is ending. The rest is due at
   // NextDeadline().
   void LoseBatch(ClientCore& core, FastInstant now, LossReason reason);
-  // Whether a client may still count on a lock that LoseBatch() has lost since
-  // the last call. Closing the session would free that lock too early.
+  // Whether a client may still count on a lock that has expired, or that
+  // LoseBatch() has lost. Closing the session would free that lock too early.
+  // This call and LoseAll() reset it.
   bool TakeLostLentGrant() {
     return std::exchange(has_lost_lent_grant_, false);
   }

@@ -212,6 +212,21 @@ TEST_F(SessionChangeTest, ALentLockThatExpiredEarlierCountsToo) {
   EXPECT_EQ(lone_.CountOf<CloseSession>(), 0);
 }
 
+TEST_F(SessionChangeTest, ALentLockOfAFormerSessionDoesNotCount) {
+  lone_.Open();
+  lone_.Submit(
+      AcquireRequest{.key = "a", .ttl = absl::Seconds(1), .is_lent = true});
+  lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kOk, 2);
+  lone_.Pass(absl::Seconds(1));
+  lone_.Do([](Client& client, FastInstant now) {
+    client.Dissolve(now, client.session().node);
+  });
+  lone_.Open();
+  TakeThree();
+  lone_.Pass(LoneClient::Options().session_ttl);
+  EXPECT_EQ(lone_.CountOf<CloseSession>(), 1);
+}
+
 TEST_F(SessionChangeTest, AForgottenRequestDoesNotFreeALentLock) {
   lone_.Open();
   lone_.Submit(
