@@ -586,7 +586,9 @@ bool World::BeginTurn(const TurnDue& due, Now* now, size_t* batch) {
 void World::Handle(const WakeDue& due) {
   Host& host = At(due.host);
   if (!host.node.has_value() || host.process != due.process) return;
-  if (host.wake_at == due.at) host.wake_at = RealInstant::Never();
+  // A driver has one timer, so arming it again replaces the earlier deadline.
+  if (host.wake_at != due.at) return;
+  host.wake_at = RealInstant::Never();
   if (host.is_paused) return;  // Resume() wakes it
   if (host.node->NextDeadline().IsDue(Read(due.host))) {
     Enqueue(due.host, TimeAdvanced{});
