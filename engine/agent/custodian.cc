@@ -494,7 +494,7 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
 }
 
 void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
-  if (answer.shared != nullptr) OnSharedReport(now, call, answer);
+  if (call.shared != nullptr) OnSharedReport(now, call, answer);
   Custody* const custody = grants_.Find(call.token);
   const Outcome outcome = answer.outcome;
   if (custody != nullptr && outcome == Outcome::kOk) {

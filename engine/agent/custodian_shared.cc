@@ -96,10 +96,12 @@ SharedRenewal Custodian::HandToLease(const Now& now, Call& call) {
 void Custodian::OnSharedReport(const Now& now, const Call& call,
                                const Answer& answer) {
   const SharedRenewal& asked = call.shared->asked;
-  const SharedReport& report = *answer.shared;
   Custody* anchor = grants_.Find(call.token);
   if (anchor == nullptr || answer.outcome != Outcome::kOk) return;
   const bool is_new = anchor->lease == 0;
+  // The answer to a retransmission has no report, but confirms the detachments.
+  const bool has_report = answer.shared != nullptr;
+  if (is_new && !has_report) return;
   AgentLease& lease = is_new ? leases_.Open(*anchor) : *leases_.Of(*anchor);
   if (asked.number < lease.renewal) return;
   lease.renewal = asked.number;
@@ -111,6 +113,8 @@ void Custodian::OnSharedReport(const Now& now, const Call& call,
       Detach(now, *lock);
   };
   for (const FencingToken token : asked.detach) depart(token);
+  if (!has_report) return;
+  const SharedReport& report = *answer.shared;
   absl::btree_set<FencingToken> unattached(call.shared->refused.begin(),
                                            call.shared->refused.end());
   for (const SharedReport::Missing& missing : report.missing) {
@@ -332,6 +336,9 @@ void Custodian::OnTakenBack(const Now& now, RequestId request, const Call& call,
   const bool is_back = answer.outcome == Outcome::kOk;
   if (is_back) {
     if (lock->is_attached()) Detach(now, *lock);
+    // The shared lease may have been renewed without it since the move.
+    lock->lease_end = answer.lease_end;
+    lock->confirmed_at = call.asked_at;
     grants_.ExpireAt(*lock, FastInstant::Never());
     MoveCustody(*lock, Custody::Place::kNode, shares_);
     grants_.AllowForOtherPromises(now, *lock);

@@ -874,7 +874,10 @@ mutants(
                 "detached_lock_outlasts_its_cluster",
                 "moved_lock_is_no_longer_portable",
             ],
-            "//engine/agent:custodian_shared.cc": ["expiry_reported_as_a_move"],
+            "//engine/agent:custodian_shared.cc": [
+                "expiry_reported_as_a_move",
+                "unreported_detachment_is_ignored",
+            ],
         },
         "//tests/engine/agent:custodian_test": {
             "//engine/agent:custodian_shared.cc": ["shared_lease_promised_as_its_anchor"],

@@ -104,6 +104,32 @@ TEST_F(AttachedLocksTest, ADetachedLockOutlastsASessionButNotItsCluster) {
   EXPECT_EQ(custodian_.FindGrant(kLock), nullptr);
 }
 
+TEST_F(AttachedLocksTest, AnAnswerWithoutAReportStillDetaches) {
+  Share();
+  const FastInstant end = now_.fast + kLease;
+  RenewShared({.detach = {kLock}});
+  Complete();
+  Pass(absl::Seconds(1));
+  RenewShared({});
+  Report({.is_renewed = true});
+  RevokeLock();
+  EXPECT_LE(lock().lease_end, end);
+}
+
+TEST_F(AttachedLocksTest, ALockThatIsTakenBackHasOnlyTheLeaseOfItsMove) {
+  Share();
+  Write();
+  const Answer moved = Held(kLock);
+  // This client breaks the contract: it does not repeat the detachment.
+  RenewShared({.detach = {kLock}});
+  Complete(Outcome::kUnknown);
+  Pass(absl::Seconds(1));
+  RenewShared({});
+  Report({.is_renewed = true});
+  Reply(moved);
+  EXPECT_EQ(lock().lease_end, moved.lease_end);
+}
+
 TEST_F(AttachedLocksTest, AWriteIsRefusedIfItsLockCannotBeTakenBack) {
   Share();
   const uint64_t write = Write();
