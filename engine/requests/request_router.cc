@@ -278,9 +278,14 @@ void RequestRouter::Submit(const NodeCore& core,
 }
 
 bool RequestRouter::OnForward(NodeCore& core, NodeId from, Forward& forward) {
-  // One that is larger than all that a turn takes has its turn, too.
+  // The first sender may exceed a turn's portion, in one part or in several.
+  // Otherwise each retransmission of a backlog would deliver only its head.
+  const bool is_first =
+      proposals_.empty() ||
+      SessionOf(proposals_.front()).value_or(SessionId()).node == from;
   const size_t proposals_max =
-      core.options.consensus.portions.proposals_per_turn;
+      is_first ? limits::kProposalsPerTurnMax
+               : core.options.consensus.portions.proposals_per_turn;
   const bool busy = !proposals_.empty() &&
                     proposals_.size() + forward.commands.size() > proposals_max;
   if (!core.consensus.leads() || busy) {

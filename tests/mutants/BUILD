@@ -966,6 +966,7 @@ mutants(
         },
         "//tests/engine/node:request_router_test": {
             "//engine/requests:request_router.cc": [
+                "backlog_is_refused_after_its_head",
                 "every_copy_appended",
                 "quiet_watch_doubts_the_leader",
             ],

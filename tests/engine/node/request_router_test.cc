@@ -209,8 +209,20 @@ TEST_F(RequestRouterTest, AFullTurnTellsTheNextSenderToBackOff) {
   Lead();
   Forward forward = {std::vector<LockCommand>(2, KeepAlive{{kOther, 1}})};
   EXPECT_TRUE(router_.OnForward(core_, kOther, forward));
-  EXPECT_FALSE(router_.OnForward(core_, kOther, forward));
+  EXPECT_FALSE(router_.OnForward(core_, Id(3), forward));
   EXPECT_TRUE(TakeSent<Redirect>().at(0).busy);
+}
+
+TEST_F(RequestRouterTest, TheFirstSenderOfATurnMaySendInParts) {
+  core_.options.consensus.portions.proposals_per_turn = 1;
+  Lead();
+  const auto takes = [this](size_t count) {
+    Forward part = {std::vector<LockCommand>(count, KeepAlive{{kOther, 1}})};
+    return router_.OnForward(core_, kOther, part);
+  };
+  EXPECT_TRUE(takes(1));
+  EXPECT_TRUE(takes(limits::kProposalsPerTurnMax - 1));
+  EXPECT_FALSE(takes(1));
 }
 
 TEST_F(RequestRouterTest, ForwardsCommandsInAsFewPartsAsTheirSizesAllow) {
