@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -91,6 +92,7 @@ void DepartureJudge::NoteRefusedDeparture(const JudgedStep& step) {
 
 // Late by either clock: the session and the vote use different ones.
 void DepartureJudge::NoteDeparture(const JudgedStep& step) {
+  if (!step.node.has_left() || std::exchange(has_left_, true)) return;
   const ProcessRecord& process = step.process;
   ++step.evidence.counters.departures;
   Departure departure = {.is_late = leave_by_.IsDue(step.world.reading())};

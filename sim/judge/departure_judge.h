@@ -18,6 +18,8 @@ class DepartureJudge {
  public:
   void NoteRequest(const JudgedStep& step, const LeaveRequested& leave);
   void NoteRefusedDeparture(const JudgedStep& step);
+  // Judges the step in which the node gives up its place. The process may crash
+  // before it reports that, and its last save may count all the same.
   void NoteDeparture(const JudgedStep& step);
 
   bool leaves() const { return leaves_; }
@@ -30,6 +32,7 @@ class DepartureJudge {
   Deadline leave_by_;
   bool leaves_ = false;
   bool is_forced_ = false;
+  bool has_left_ = false;
   RealInstant asked_to_leave_at_;
   RealInstant refused_at_;      // when it last refused to leave
   bool comes_back_ = false;     // it was asked to keep its place

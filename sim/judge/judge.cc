@@ -56,32 +56,31 @@ void NoteMembers(const JudgedStep& step) {
 
 void NoteAction(JudgedStep& step, const Action& action) {
   ProcessRecord& process = step.process;
-  std::visit(
-      Overloaded{
-          [&](const SendDatagram&) {},
-          [&](const SendFrame& send) {
-            process.durability.NoteBytes(step, send.bytes);
-          },
-          [&](const AnswerFrame& send) {
-            process.durability.NoteBytes(step, send.bytes);
-          },
-          [&](const SaveState&) {},  // noted before
-          [&](const AnswerRequest& answer) {
-            process.callers.NoteAnswer(step, answer);
-          },
-          [&](const NotifyHolder& notice) {
-            process.callers.NoteNotice(step, notice);
-          },
-          [&](const AnnounceStanding&) {},
-          [&](const LeaveCompleted&) { process.departure.NoteDeparture(step); },
-          [&](const LeaveRefused&) {
-            process.departure.NoteRefusedDeparture(step);
-          },
-          [&](const AnnounceSession& session) {
-            process.callers.NoteSession(session);
-          },
-      },
-      action);
+  std::visit(Overloaded{
+                 [&](const SendDatagram&) {},
+                 [&](const SendFrame& send) {
+                   process.durability.NoteBytes(step, send.bytes);
+                 },
+                 [&](const AnswerFrame& send) {
+                   process.durability.NoteBytes(step, send.bytes);
+                 },
+                 [&](const SaveState&) {},  // noted before
+                 [&](const AnswerRequest& answer) {
+                   process.callers.NoteAnswer(step, answer);
+                 },
+                 [&](const NotifyHolder& notice) {
+                   process.callers.NoteNotice(step, notice);
+                 },
+                 [&](const AnnounceStanding&) {},
+                 [](const LeaveCompleted&) {},
+                 [&](const LeaveRefused&) {
+                   process.departure.NoteRefusedDeparture(step);
+                 },
+                 [&](const AnnounceSession& session) {
+                   process.callers.NoteSession(session);
+                 },
+             },
+             action);
 }
 
 }  // namespace
@@ -104,6 +103,8 @@ void Judge::Started(const World& world, HostId host) {
   process.is_outdated = world.IsOutdated(host);
   if (!process.is_outdated) {
     evidence_.saved[node.id()] = goes_on ? SavedLog(*kept) : SavedLog();
+    // A departure whose last save was lost has not happened.
+    if (goes_on) evidence_.endings[node.id()] = {Fate::kCrashed, host};
   }
   process.durability = DurabilityJudge(node.id(), goes_on);
   process.log = LogJudge(node.consensus(), goes_on ? &*kept : nullptr);
@@ -194,6 +195,7 @@ void Judge::Stepped(const World& world, HostId host, const Event& event,
   if (!process.cluster.IsNone())
     process.log.NoteLog(step, evidence_.ClusterOf(node));
   for (const Action& action : actions) NoteAction(step, action);
+  process.departure.NoteDeparture(step);
   step.Check(process.term.Observe(node.consensus().term().value()));
   step.Check(
       process.vote.Observe(node.consensus().term(), node.consensus().vote()));
