@@ -17,7 +17,7 @@ enum class Fate : uint8_t {
   kStartedOver,  // its process joined another cluster under another name
 };
 
-// A node at the moment at which it says that it has left.
+// A node in the step in which it gives up its place, or stops to keep it.
 struct Departure {
   bool is_late = false;  // leave_timeout has passed since it was asked
   // It knows of a member that runs and was not asked to leave.

@@ -17,7 +17,8 @@ namespace {
 
 constexpr HostId kLeaver(2);
 
-// Three voters with disks, of which one is forced to leave without a quorum.
+// Three voters with disks. One has crashed and the disk of another hangs, so
+// the third is forced to leave with its vote.
 class InterruptedDepartureTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -34,7 +35,7 @@ class InterruptedDepartureTest : public testing::Test {
     leaver_ = world_.node(kLeaver)->id();
     ASSERT_TRUE(
         world_.node(kLeaver)->consensus().configuration().Contains(leaver_));
-    world_.Crash(HostId(1));
+    world_.SlowDisk(HostId(1), {.min = absl::Hours(1), .max = absl::Hours(1)});
     world_.Crash(HostId(3));
     world_.Leave(kLeaver, {.is_forced = true});
   }
@@ -56,8 +57,7 @@ TEST_F(InterruptedDepartureTest, CountsAlthoughTheProcessCrashesInItsLastSave) {
   RunUntilItGivesUp();
   world_.Crash(kLeaver);
 
-  EXPECT_NE(judge_.EndingOf(leaver_).fate, Fate::kCrashed);
-  EXPECT_NE(judge_.EndingOf(leaver_).fate, Fate::kUnknown);
+  EXPECT_EQ(judge_.EndingOf(leaver_).fate, Fate::kLeftByForce);
   EXPECT_TRUE(judge_.violations().empty());
 }
 
