@@ -5,7 +5,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/overloaded.h"
@@ -15,6 +14,7 @@
 #include "engine/types/saved_state.h"
 #include "engine/wire/parcel.h"
 #include "sim/world/other_version.h"
+#include "sim/world/signature.h"
 
 namespace cachalot::sim {
 namespace {
@@ -24,14 +24,6 @@ Speaker CertificateOf(HostId host, const NodeOptions& options) {
   if (options.id_mark == 0) return Speaker();
   return {options.id_mark,
           options.name.empty() ? HostName(host) : options.name};
-}
-
-// The proof of a parcel is the number of its first sender's machine.
-std::string Signed(HostId host, std::string frame) {
-  const std::optional<Parcel> parcel = DecodeParcel(frame);
-  if (parcel.has_value() && parcel->proof.empty())
-    absl::StrAppend(&frame, host.value());
-  return frame;
 }
 
 }  // namespace
@@ -472,12 +464,8 @@ void World::RunNext() {
   std::optional<HostId> signer;
   if (const auto parcel =
           DecodeParcel(frame == nullptr ? absl::string_view() : frame->bytes)) {
-    uint64_t number = 0;
-    if (!absl::SimpleAtoi(parcel->proof, &number) || number == 0 ||
-        number > host_count())
-      return;
-    signer = HostId(number);
-    if (!MayTalk(*host, HostAddress(*signer))) return;
+    signer = SignerOf(*parcel);
+    if (!signer.has_value() || !MayTalk(*host, HostAddress(*signer))) return;
   }
   std::visit(
       [&](auto&& what) {

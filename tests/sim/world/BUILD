@@ -5,6 +5,7 @@ room_tests(
     deps = [
         "//engine/base",
         "//engine/types",
+        "//engine/wire",
         "//sim/world",
         "//sim/world:describe",
     ],
