@@ -346,6 +346,10 @@ void Node::Settle() {
     if (!was_there && change.fact.state <= MemberState::kSuspect) {
       departure_.NoteArrival(core_.now.slow);
     }
+    // Its process may have started after its address last refused a stream.
+    if (!was_there && change.fact.state != MemberState::kLeft) {
+      departure_.NoteListening(change.fact.address);
+    }
     metadata_.NoteMembersChanged();
     const bool is_gone = change.fact.state >= MemberState::kFailed;
     if (is_gone) router_.NoteGone(core_.now.slow, change.fact.id);

@@ -244,6 +244,7 @@ void Node::Receive(absl::string_view bytes, const Speaker& speaker,
   core_.detours.NoteDirect(*envelope);
   if (!roll_call_.Admit(core_, *envelope)) return;
   monitor_.NoteHeard(core_, envelope->from);
+  departure_.NoteListening(origin.claimed);
   core_.Observe([&] {
     return MemberHeard{.id = envelope->from,
                        .source = origin.source,

@@ -396,7 +396,11 @@ mutants(
                 "absent_member_unknown_to_the_successor",
                 "late_intent_ends_the_cluster",
             ],
-            "//engine/node:node.cc": ["metadata_keeps_a_forgotten_member"],
+            "//engine/node:node.cc": [
+                "metadata_keeps_a_forgotten_member",
+                "refusal_applies_to_a_later_member",
+            ],
+            "//engine/node:node_events.cc": ["refusal_outlasts_a_message"],
             "//engine/requests:request_router.cc": ["failed_stranger_cannot_be_kicked"],
             "//engine/requests:roll_call.cc": ["stopping_voter_answers_a_roll_call"],
             "//engine/lifecycle:vote_need.cc": ["outdated_voters_prove_a_loss"],

@@ -18,6 +18,10 @@ class RefusedLeaveTest : public DurableClusterTest {
     EXPECT_FALSE(cluster_.node(node).is_leaving());
     return cluster_.has_left(node);
   }
+  void RefuseStream(int from, int to) {
+    cluster_.Deliver(from, LinkChanged{.peer = TestCluster::AddressOf(to),
+                                       .is_refused = true});
+  }
 };
 
 TEST_F(RefusedLeaveTest, TheOnlyVoterStaysUntilALearnerTakesItsVote) {
@@ -56,6 +60,41 @@ TEST_F(RefusedLeaveTest, ASuccessorWaitsForAMemberThatFailedBeforeItJoined) {
   ASSERT_FALSE(Leaves(3));
   cluster_.Reconnect(2);
   EXPECT_EQ(ValueOf(2, "kept"), "stored");
+}
+
+TEST_F(RefusedLeaveTest, ARefusedStreamProvesNothingOnceTheMemberSpeaks) {
+  cluster_.Start(1, {1});
+  cluster_.Start(2, {1});
+  cluster_.Run(absl::Seconds(5));
+  RefuseStream(1, 2);  // opened before the process started
+  cluster_.Run(absl::Seconds(5));
+  cluster_.CutOff(2);
+  cluster_.Run(absl::Seconds(30));
+  EXPECT_FALSE(Leaves(1));
+}
+
+TEST_F(RefusedLeaveTest, ARefusedStreamProvesNothingOfALaterMember) {
+  cluster_.Start(1, {1});
+  cluster_.Start(2, {1});
+  cluster_.Run(absl::Seconds(5));
+  ASSERT_TRUE(Leaves(2));
+  cluster_.Kill(2);
+  cluster_.Start(3, {1});
+  cluster_.Run(absl::Seconds(5));
+  RefuseStream(1, 2);
+  // Node 1 learns of the next process only through node 3.
+  cluster_.filter = [](int from, const Address& to, const std::string&) {
+    return from != 2 || to != TestCluster::AddressOf(1);
+  };
+  cluster_.Start(2, {3});
+  ASSERT_TRUE(cluster_.RunUntil([&] {
+    return cluster_.node(1).membership().others().contains(
+        cluster_.node(2).id());
+  }));
+  cluster_.CutOff(2);
+  cluster_.Run(absl::Seconds(30));
+  ASSERT_TRUE(Leaves(3));
+  EXPECT_FALSE(Leaves(1));
 }
 
 TEST_F(RefusedLeaveTest, AVoterWithoutAQuorumKeepsItsVote) {
