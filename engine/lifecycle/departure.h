@@ -64,6 +64,7 @@ class Departure {
   // Heard from the leader, or read in the log. The driver has this node leave.
   void NoteKicked(const NodeCore& core);
   void NoteArrival(SlowInstant now) { last_arrival_ = now; }
+  // A process may have started there since the last refusal.
   void NoteListening(const Address& address);
   void NoteDeserted(const Address& address);
   // A departure that has begun continues under the next id.
@@ -107,8 +108,8 @@ class Departure {
   uint64_t challenge_ = 0;  // the last one received
   // When a member was last heard of that was not there before.
   SlowInstant last_arrival_;
-  // Members' addresses at which no process listens, as their machines have
-  // answered last. At most limits::kMembersMax.
+  // Members' addresses that have refused a stream, and have shown no sign of a
+  // process since. At most limits::kMembersMax.
   absl::btree_set<Address> deserted_;
 };
 
