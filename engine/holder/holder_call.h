@@ -25,6 +25,7 @@ struct HolderCall {
   FastInstant answer_by = FastInstant::Never();
   // Of a release or cancellation: when the lease has ended anyway.
   FastInstant give_up_at = FastInstant::Never();
+  FastInstant not_before;                  // OwedRelease::not_before
   FastInstant due = FastInstant::Never();  // its timer
   uint64_t sent_as = 0;  // to the present agent; zero: it is to be sent
   int retries = 0;

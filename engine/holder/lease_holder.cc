@@ -207,11 +207,12 @@ HolderCall& LeaseHolder::Begin(FastInstant now, RequestId number,
 }
 
 RequestId LeaseHolder::BeginOwn(FastInstant now, ClientRequest&& request,
-                                FastInstant until) {
+                                FastInstant until, FastInstant not_before) {
   const RequestId number(kFirstOwnCall + ++own_calls_);
   Call& call = Begin(now, number, std::move(request));
   call.answer_by = FastInstant::Never();
   call.give_up_at = until;
+  call.not_before = not_before;
   ++own_calls_open_;
   SendCall(now, number, call);
   return number;
@@ -226,7 +227,7 @@ void LeaseHolder::SendGiveBacks(FastInstant now) {
     OwedRelease release = std::move(give_backs_.front());
     give_backs_.pop_front();
     BeginOwn(now, MakeRelease(std::move(release.body), release.is_portable),
-             release.give_up_at);
+             release.give_up_at, release.not_before);
   }
 }
 
@@ -262,6 +263,10 @@ void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
   const FastInstant last = std::min(call.answer_by, call.give_up_at);
   const Link* const link = chooser_.active();
   if (link == nullptr) return SetTimer(call_timers_, number, call.due, last);
+  if (now < call.not_before) {
+    return SetTimer(call_timers_, number, call.due,
+                    std::min(call.not_before, last));
+  }
   // Another cluster would answer that the lock is not held, which is final.
   if (AwaitsRenewal(call) ||
       (call.is_clean_up() && chooser_.MayBeForeign(*link))) {
@@ -495,7 +500,14 @@ void LeaseHolder::NoteHeard(FastInstant now, LinkId link) {
 void LeaseHolder::LoseImmovable(FastInstant now) {
   for (auto next = leases_.begin(); next != leases_.end();) {
     Lease& lease = (next++)->second;
-    if (!lease.is_portable) Lose(now, lease, LossReason::kClosed);
+    if (lease.is_portable) continue;
+    // It may still be bound to a connection that the agent thinks is open.
+    if (lease.granted_on != link_) {
+      const FastInstant end = std::max(now, lease.valid_until);
+      give_backs_.emplace_back(ReleaseOf(end, lease)).not_before = end;
+      StayForRelease(end, lease);
+    }
+    Lose(now, lease, LossReason::kClosed);
   }
 }
 

@@ -95,7 +95,9 @@ class LeaseHolder final : private LeaseSharing::Holder {
   // For an adapter (engine/legacy).
   void Limit(LinkId link, const LinkLimits& limits);
   void NoteHeard(FastInstant now, LinkId link);
-  // The locks that cannot move have ended with the connection in use.
+  // The connection in use has closed, so the locks that cannot move are lost.
+  // Those that were granted on an earlier connection are released when their
+  // validity would have ended.
   void LoseImmovable(FastInstant now);
 
   void OnTime(FastInstant now);
@@ -132,7 +134,7 @@ class LeaseHolder final : private LeaseSharing::Holder {
                Lease& lease);
   Call& Begin(FastInstant now, RequestId number, ClientRequest&& request);
   RequestId BeginOwn(FastInstant now, ClientRequest&& request,
-                     FastInstant until);
+                     FastInstant until, FastInstant not_before = FastInstant());
   void Sign(const Link& link, ClientRequest& request) const;
   void SendCall(FastInstant now, RequestId number, Call& call);
   bool AwaitsRenewal(const Call& call) const;

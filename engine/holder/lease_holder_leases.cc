@@ -58,6 +58,7 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
   lease.request = sent.number;
   lease.key = sent.key;
   lease.token = token;
+  lease.granted_on = sent.link;
   lease.is_portable = reply.is_portable;
   lease.orders_writes = reply.orders_writes;
   lease.ttl = acquire.lock.ttl;
@@ -371,7 +372,8 @@ OwedRelease LeaseHolder::ReleaseOf(FastInstant now, const Lease& lease) const {
 void LeaseHolder::StayForRelease(FastInstant now, const Lease& lease) {
   if (lease.is_portable) return;
   ++immovable_releases_;
-  stay_until_ = now + options_.request_timeout + options_.answer_margin;
+  stay_until_ = std::max(
+      stay_until_, now + options_.request_timeout + options_.answer_margin);
 }
 
 void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {

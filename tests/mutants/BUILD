@@ -906,6 +906,8 @@ mutants(
                 "unused_agent_chooses_the_cluster",
             ],
             "//engine/holder:lease_holder.cc": [
+                "closed_lock_is_released_at_once",
+                "lock_of_an_earlier_connection_is_forgotten",
                 "lost_lock_is_renewed",
                 "release_given_up_with_its_answer",
                 "stranded_lock_is_forgotten",

@@ -201,6 +201,25 @@ TEST_F(LeaseHolderTest, AnAgentOfTheFirstReleaseIsTrustedForSecondsOnly) {
   EXPECT_EQ(answers_.at(kFirst).lease_end, asked + absl::Seconds(4));
   Disconnect();
   EXPECT_EQ(told_.reason, LossReason::kClosed);
+  EXPECT_TRUE(holder_.is_idle());
+}
+
+TEST_F(LeaseHolderTest, ALockOfAnEarlierConnectionToAnOldAgentIsReleased) {
+  greetings_[0].version = 0;
+  Ask();
+  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
+  // A proxy keeps the agent's end of this connection open.
+  silent_ = {Last(kAcquire).link};
+  Pass(absl::Seconds(2));
+  ASSERT_FALSE(silent_.contains(holder_.chooser().active()->id));
+  ASSERT_NE(holder_.Find(token_), nullptr);
+  Disconnect();
+  EXPECT_EQ(told_.reason, LossReason::kClosed);
+  Pass(answers_.at(kFirst).lease_end - now_ - absl::Milliseconds(1));
+  EXPECT_EQ(Count(kRelease), 0);
+  Pass(absl::Milliseconds(1));
+  ASSERT_EQ(Count(kRelease), 1);
+  EXPECT_EQ(agents_.at(Last(kRelease).link), 0);
 }
 
 TEST_F(LeaseHolderTest, ARevokedLockIsReleasedOnlyByItsApplication) {
