@@ -185,6 +185,20 @@ def a_release_is_retried_while_the_lease_lasts(world):
 
 
 @core_rule("2.4")
+def the_release_of_a_lock_that_is_not_portable_is_retried_too(world):
+    world.table.is_portable = False
+    world.hold("k", 5 * MINUTE)
+    world.run(MINUTE)
+    world.take_down(0, 1)
+    world.finish(world.call("release", "k"), "unknown")
+    world.run(4 * MINUTE)
+    expect(world.table.holders("k"), "it has ended by itself")
+    world.agents[0].heal()
+    world.run(SECOND)
+    expect(not world.table.holders("k"), "the release was given up")
+
+
+@core_rule("2.4")
 def a_release_whose_first_copy_has_worked_succeeds(world):
     world.hold("k", MINUTE)
     world.silence(0, only_replies=True)

@@ -2,6 +2,7 @@
 
 import itertools
 
+from tests.conformance.judges import TIMEOUT_MS
 from tests.conformance.rules import HOUR, MINUTE, SECOND, core_rule, expect
 from tests.conformance.virtual_agent import RENEWALS
 
@@ -85,6 +86,17 @@ def a_lock_that_is_not_portable_keeps_the_client_at_its_member(world):
     world.run(5 * SECOND)
     expect_only_hellos(world, 1)
     world.finish(world.acquire("other", MINUTE), "ok", within_ms=7 * SECOND)
+
+
+@core_rule("3.1")
+def the_release_of_a_lost_lock_keeps_the_client_at_its_member_only_for_the_timeout(world):
+    world.table.is_portable = False
+    world.table.promise_max_ms = 4 * SECOND
+    world.hold("k", MINUTE)
+    world.take_down(0)
+    world.run(4 * SECOND + TIMEOUT_MS)
+    expect(not world.is_usable("k"), "it was not lost")
+    world.finish(world.acquire("other", MINUTE), "ok", within_ms=2 * SECOND)
 
 
 @core_rule("3.2")

@@ -101,11 +101,13 @@ class _Release(Call):
             answer(reply)
 
         def time_out() -> None:
+            # A lock that cannot move must not keep the client from other agents for long.
+            channel.chooser.needs.anchored.discard(lease.token)
             text = f"{channel.calls.explain(self).text}; the release is retried in the background"
             answer(Reply.failure("unavailable", text, is_unknown=True))
 
         answer_by = timers.now + channel.timeout
-        timeout = None if on_done is ignore else timers.set(answer_by, time_out)
-        # A lock that cannot move must not keep the client from other agents for long.
-        lease_end = max(lease.lease_end, timers.now + lease.terms.ttl) if lease.is_portable else 0
+        needs_timeout = on_done is not ignore or not lease.is_portable
+        timeout = timers.set(answer_by, time_out) if needs_timeout else None
+        lease_end = max(lease.lease_end, timers.now + lease.terms.ttl)
         super().__init__("release", body, max(answer_by, lease_end), finish)

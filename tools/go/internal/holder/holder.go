@@ -217,15 +217,14 @@ func (h *Holder) giveBack(lease *Lease, heir, otherSecret string, onDone Handler
 			once(reply)
 		}
 	}
-	if onDone != nil {
+	if onDone != nil || !lease.IsPortable {
 		h.Timers.Set(&lease.timer, call.AnswerBy, func() {
+			// A lock that cannot move must not keep the client from other agents for long.
+			delete(h.Chooser.needs.immovable, lease.Name.Token)
 			answer(wire.Unknown(h.Calls.Explain(call).Text + "; the release is retried in the background"))
 		})
 	}
-	// A lock that cannot move must not keep the client from other agents for long.
-	if lease.IsPortable {
-		call.AnswerBy = Max(call.AnswerBy, Max(lease.leaseEnd, now+lease.Terms.TTL))
-	}
+	call.AnswerBy = Max(call.AnswerBy, Max(lease.leaseEnd, now+lease.Terms.TTL))
 	call.OnDone = func(reply *wire.Reply) {
 		if reply.Outcome == "not-held" && otherSecret != "" {
 			lease.Who.Secret = otherSecret

@@ -25,6 +25,8 @@ export class Channel {
   giveBack(held: Held, retryMs: number, fields: Body = {}, done: Done = () => {}): Call {
     const { calls, timeoutMs, timers } = this;
     const answer: Done = (report) => {
+      // A lock that cannot move must not keep the client from other agents past the timeout.
+      this.chooser.cluster.pinned.delete(held.token);
       timers.clear(timeout);
       done(report);
       done = () => {};
@@ -38,7 +40,6 @@ export class Channel {
       answerBy: timers.now + Math.max(retryMs, timeoutMs),
       body: () => ({ key: held.key, token: held.token, ...held.identity, ...fields }),
       done: (report) => {
-        this.chooser.cluster.pinned.delete(held.token);
         // An earlier copy has released it.
         answer(report.outcome === "not-held" && call.isInDoubt ? OK : report);
       },

@@ -63,12 +63,10 @@ export class Leases {
     const onLetGo = lease.shared?.retain();
     this.remove(lease);
     const lost = lease.isConfirmed && (lease.isGone || timers.now >= lease.deadline);
-    // A lock that cannot move must not keep the client from other agents for long.
-    const retryMs = lease.grant.portable ? lease.leaseMs(timers.now) : 0;
     // A close is no loss, so a minimum hold outlasts the validity of a handle that it has stopped.
     const isRegular = lease.isConfirmed && !heir && !lease.isLost && !(lost && lease.isRenewed);
     if (!isRegular || lease.heldUntil <= timers.now) {
-      return channel.giveBack(lease, retryMs, { heir, lost }, (report) => {
+      return channel.giveBack(lease, lease.leaseMs(timers.now), { heir, lost }, (report) => {
         onLetGo?.();
         done(report);
       });
