@@ -167,6 +167,64 @@ class GuestTest(unittest.TestCase):
         )
         await_true("one departure", lambda: len(self.agent.ask("members")["members"]) <= 2)
 
+    def test_a_member_that_ends_within_a_block_leaves_after_it(self):
+        self.run_program(
+            """
+            import cachalot, signal
+            def run(*words):
+                return subprocess.run([os.environ["CACHALOT_PROGRAM"], *words], capture_output=True)
+            for end in "leave", "shutdown":
+                with join() as member:
+                    signal.signal(signal.SIGTERM, lambda *_: getattr(member, end)())
+                    with member.lock(end, 600) as held:
+                        signal.raise_signal(signal.SIGTERM)
+                        member.shutdown()
+                        try:
+                            member.lock("other")
+                        except cachalot.Error:
+                            print(held.remaining, run("try", end).returncode)
+                    print(run("try", end).returncode)
+            """,
+            "0 1\n0\n" * 2,
+        )
+        self.assert_has_left()
+
+    def test_a_member_that_leaves_after_its_block_gives_up_its_place(self):
+        self.run_program(
+            """
+            member = join(data_dir=sys.argv[1] + "/data")
+            with member.lock("k", 600):
+                member.leave()
+            """
+        )
+        self.assert_has_left()
+
+    def test_a_member_whose_last_block_never_ends_leaves_at_exit(self):
+        self.run_program(
+            """
+            with join() as member:
+                held = member.lock("k", 600).__enter__()
+            """
+        )
+        self.assert_has_left()
+
+    def test_an_async_block_ends_while_the_default_executor_waits_for_its_lock(self):
+        self.run_program(
+            """
+            import asyncio, concurrent.futures
+            member = join()
+            async def main():
+                loop = asyncio.get_running_loop()
+                loop.set_default_executor(concurrent.futures.ThreadPoolExecutor(1))
+                async with member.lock_async("k") as held:
+                    waiter = loop.run_in_executor(None, member.lock, "k")
+                    await held.set_value_async("v")
+                print((await waiter).value())
+            asyncio.run(main())
+            """,
+            "b'v'\n",
+        )
+
     def test_a_member_does_not_leave_under_the_block_of_another_task(self):
         self.run_program(
             """

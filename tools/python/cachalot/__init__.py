@@ -27,7 +27,7 @@ import os
 import sys
 import threading
 from types import TracebackType
-from typing import TYPE_CHECKING, Callable, Iterable, Optional, Sequence, Type, Union
+from typing import TYPE_CHECKING, Iterable, Optional, Sequence, Type, Union
 
 from cachalot import _arguments, _exit, _library, _native, _process, _watch
 from cachalot._arguments import Address, Duration, Path, Text
@@ -162,7 +162,7 @@ class Member(Locker):
 
     def __exit__(self, *error: object) -> None:
         try:
-            if self._life.pid == os.getpid():
+            if self._life.pid == os.getpid() and self._is_open:
                 self.shutdown()
         finally:
             self.close()
@@ -199,14 +199,14 @@ class Member(Locker):
     def leave(self) -> None:
         """Releases all locks and leaves the cluster. Then only close() is of
         use. It first tells other threads that are within a block, and waits for
-        the end of each block or of its lock's validity. A block that takes longer
-        keeps its lock, and the member leaves after it."""
-        self._end(_library.C.cachalot_member_leave)
+        the end of each block or of its lock's validity. A block that takes longer,
+        or that the caller is in, keeps its lock, and the member leaves after it."""
+        self._end(gives_up_place=True)
 
     def shutdown(self) -> None:
         """The same for the end of the process. With data_dir it keeps its place,
         and the next process with that directory goes on as this member."""
-        self._end(_library.C.cachalot_member_shutdown)
+        self._end(gives_up_place=False)
 
     def close(self) -> None:
         """Ends it. Without leave(), others get its locks when its session
@@ -226,10 +226,16 @@ class Member(Locker):
             raise Error("hold_at_least needs cachalot.connect(); a member's locks end with it")
         return _native.MemberAttempt(self, request, watch)
 
-    def _end(self, leave: Callable[[_library.MemberHandle], int]) -> None:
+    def _end(self, *, gives_up_place: bool) -> None:
+        if self._life.leaves_later:
+            return
         handle = self._open()
-        if self._life.end_blocks():
-            _library.check(leave(handle))
+        if not self._life.end_blocks():
+            handle.gives_up_place = gives_up_place
+        elif gives_up_place:
+            _library.check(_library.C.cachalot_member_leave(handle))
+        else:
+            _library.check(_library.C.cachalot_member_shutdown(handle))
 
     def _open(self) -> _library.MemberHandle:
         handle = self._life.handle

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import abc
+import contextlib
+import functools
+import os
 import sys
 import threading
 from typing import (
-    Any, Callable, Coroutine, Generator, Iterable, Mapping, Optional, Protocol, TypeVar, Union,
+    TYPE_CHECKING, Any, Callable, Coroutine, Generator, Iterable, Mapping, Optional, Protocol,
+    TypeVar, Union,
 )
 
 import cachalot
@@ -17,6 +21,9 @@ from cachalot._future import is_plain_event
 from cachalot._library import logger
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
+
+if TYPE_CHECKING:
+    from concurrent.futures import Executor
 
 T = TypeVar("T")
 
@@ -41,13 +48,29 @@ def poll_interval_ms(cancel: Optional[threading.Event], *, is_thread: bool = Tru
     return SIGNALS_EVERY_MS if must_poll else _IDLE_POLL_MS
 
 
+@functools.lru_cache(maxsize=1)
+def _executor_of(pid: int) -> Executor:
+    """All workers of the loop's own executor may be waiting for the lock that is to be released.
+    A child of fork() has none of its parent's workers."""
+    from concurrent.futures import ThreadPoolExecutor
+
+    return ThreadPoolExecutor(thread_name_prefix="cachalot")
+
+
 async def in_executor(function: Callable[..., T], *arguments: object) -> T:
     """Runs `function` to its end, even if the task that awaits it is cancelled."""
     import asyncio
 
-    loop = _watch.running_loop()
-    result: T = await asyncio.shield(loop.run_in_executor(None, function, *arguments))
-    return result
+    loop, is_done = _watch.running_loop(), asyncio.Event()
+
+    def wake(_: object) -> None:
+        with contextlib.suppress(RuntimeError):  # The loop has been closed.
+            loop.call_soon_threadsafe(is_done.set)
+
+    future = _executor_of(os.getpid()).submit(function, *arguments)
+    future.add_done_callback(wake)
+    await is_done.wait()
+    return future.result()
 
 
 class Request:

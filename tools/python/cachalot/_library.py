@@ -71,9 +71,13 @@ class MemberHandle(_Handle):
     _destroy = "cachalot_member_destroy"
     # A member that a program just drops must not count as failed.
     leaves = True
+    # Also with a data directory, as leave() has asked.
+    gives_up_place = False
 
     def _end_here(self) -> None:
         if self.leaves and self.value is not None:
+            if self.gives_up_place:
+                C.cachalot_member_leave(self)
             C.cachalot_member_shutdown(self)
         super().end()
 

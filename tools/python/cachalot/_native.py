@@ -21,6 +21,7 @@ class MemberGrant(Grant):
     def __init__(self, handle: _library.LockHandle, life: Life) -> None:
         self._handle = handle
         self._life = life
+        self._was_closed = False
         self.token = C.cachalot_lock_token(handle)
 
     def remaining(self) -> float:
@@ -28,7 +29,8 @@ class MemberGrant(Grant):
 
     def loss_reason(self) -> str:
         reason = str(C.cachalot_lock_loss_reason(self._handle).decode())
-        return "closed" if reason == "none" and self._life.is_ending else reason
+        is_closed = self._was_closed or (reason == "none" and self._life.is_ending)
+        return "closed" if is_closed else reason
 
     def enter_block(self, watch: Optional[_watch.Watch]) -> None:
         thread, task = threading.get_ident(), _watch.current_task_or_greenlet()
@@ -38,6 +40,10 @@ class MemberGrant(Grant):
         self._life.blocks[id(self)] = Block(thread, task, watch, validity, self._life.handle)
 
     def leave_block(self) -> None:
+        # The departure would wait for the end of this lock's validity.
+        if self._life.leaves_later and self._validity() > 0:
+            self._was_closed = True
+            C.cachalot_lock_release(self._handle)
         self._life.blocks.pop(id(self), None)
 
     def _validity(self) -> float:

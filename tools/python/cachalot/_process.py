@@ -56,6 +56,8 @@ class Life:
         self.blocks: Dict[int, Block] = {}
         # Its holders have been told to stop.
         self.is_ending = False
+        # It was asked to leave while a block was open, and does so after the last one.
+        self.leaves_later = False
         # The latest warning of each kind since the member was last ready.
         self.warnings: Dict[str, str] = {}
         _process.add(self)
@@ -85,15 +87,16 @@ class Life:
         with _process.mutex:
             handle, self.handle = self.handle, None
         if handle is not None:
-            handle.leaves = leaves_later
+            handle.leaves = self.leaves_later = leaves_later
             self._tell(self.blocks.copy().values())
 
     def end_blocks(self) -> bool:
         """Tells the blocks of others than the caller, and waits for them for as long as their locks
-        are valid now. False: one is still open, and the member is closed instead."""
+        are valid now. False: one is still open, or the caller's is, and the member is closed."""
         self.is_ending = True
         clock, caller = Clock(), (threading.get_ident(), _watch.current_task_or_greenlet())
-        others = {key: each for key, each in self.blocks.copy().items() if each[:2] != caller}
+        blocks = self.blocks.copy()
+        others = {key: each for key, each in blocks.items() if each[:2] != caller}
         ends = {}
         for key, block in others.items():
             if (validity := block.validity()) is not None:
@@ -104,7 +107,7 @@ class Life:
         for key, end in ends.items() if can_wait else ():
             while key in self.blocks and clock.read() < end:
                 _sleep(_BLOCK_POLL_INTERVAL)
-        if not any(key in self.blocks for key in ends):
+        if not any(key in self.blocks for key in blocks):
             return True
         self.close(leaves_later=can_wait)
         return False
@@ -122,7 +125,7 @@ class Life:
         is_in_use = {each.thread for each in self.blocks.copy().values()} - {threading.get_ident()}
         # No member may outlive the interpreter.
         while self.blocks:
-            if (member := self.blocks.popitem()[1].member) is not None:
+            if (member := self.blocks.popitem()[1].member) is not None and is_in_use:
                 member.leaves = False
         member, handle = None, self.handle
         if handle is not None and not is_in_use:
