@@ -89,6 +89,20 @@ def a_lock_that_is_not_portable_keeps_the_client_at_its_member(world):
 
 
 @core_rule("3.1")
+def a_release_keeps_the_client_at_its_member_past_the_deadline(world):
+    world.table.is_portable = False
+    world.table.promise_max_ms = 4 * SECOND
+    world.hold("k", MINUTE)
+    world.take_down(0)
+    release = world.call("release", "k")
+    world.run(7 * SECOND)
+    expect_only_hellos(world, 1)
+    world.agents[0].heal()
+    world.finish(release, "ok", within_ms=SECOND)
+    expect(not world.table.holders("k"), "it stays held")
+
+
+@core_rule("3.1")
 def the_release_of_a_lost_lock_keeps_the_client_at_its_member_only_for_the_timeout(world):
     world.table.is_portable = False
     world.table.promise_max_ms = 4 * SECOND

@@ -38,6 +38,8 @@ public class Lease {
   private final List<Call> blocked = new ArrayList<>();
   private State state = State.UNCONFIRMED;
   private long holdEnd;
+  /** The application has released it, and only the member that has granted it can do that. */
+  private boolean awaitsItsMember;
   /** Its open writes, and the open acquires that name it in {@code holding}. */
   private int uses;
   /** The same grant in the core that has replaced this one, or null. */
@@ -109,7 +111,7 @@ public class Lease {
   }
 
   final boolean mayBeHeld() {
-    return core.now < (isUnconfirmed() ? firstLeaseEnd : promise().deadline());
+    return awaitsItsMember || core.now < (isUnconfirmed() ? firstLeaseEnd : promise().deadline());
   }
 
   final long ttlToRenew() {
@@ -339,6 +341,7 @@ public class Lease {
       expiry.set(holdEnd);
       done.accept(Reply.OK);
     } else {
+      awaitsItsMember = !isPortable;
       sendRelease(Fields.of("heir", heir), done);
     }
   }
