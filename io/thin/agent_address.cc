@@ -22,6 +22,12 @@ void AgentAddress::Prefetch() {
   });
 }
 
+void AgentAddress::Refresh() {
+  auto resolved = resolving_.Take();
+  if (resolved.has_value() && resolved->ok()) known_ = **std::move(resolved);
+  Prefetch();
+}
+
 std::optional<absl::StatusOr<Address>> AgentAddress::Next() {
   auto resolved = is_name() ? resolving_.Take()
                             : Resolve(name_, EmptyHost::kThisMachine, lookup_);

@@ -25,6 +25,8 @@ class AgentAddress {
   std::optional<absl::StatusOr<Address>> Next();
   // Begins a lookup, so that a later failure of the name server does no harm.
   void Prefetch();
+  // Takes the answer of the last lookup, if there is one, and begins the next.
+  void Refresh();
   bool is_name() const;
   size_t count() const { return known_.size(); }
 

@@ -29,6 +29,10 @@ void Dialer::TakeSecurity(absl::Duration wait) {
   }
 }
 
+void Dialer::Refresh(size_t agent) {
+  if (addresses_[agent].has_value()) addresses_[agent]->Refresh();
+}
+
 void Dialer::PrepareFork() { TakeSecurity(absl::Milliseconds(200)); }
 
 std::optional<absl::StatusOr<Dialer::Dialed>> Dialer::Dial(size_t agent) {

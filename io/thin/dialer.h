@@ -30,6 +30,8 @@ class Dialer {
   // Nothing: it is to be called again soon.
   // Errors: those of Agents::ConnectTo().
   std::optional<absl::StatusOr<Dialed>> Dial(size_t agent);
+  // Resolves the agent's name again in the background, if it has one.
+  void Refresh(size_t agent);
   // Waits for a moment until no thread uses OpenSSL, whose locks a child of
   // fork() would inherit.
   void PrepareFork();

@@ -22,6 +22,8 @@ namespace {
 
 // How often a lookup that is under way is looked at.
 constexpr absl::Duration kLookupInterval = absl::Milliseconds(2);
+// Less than the 400 ms after which the holder wakes to dial.
+constexpr absl::Duration kRefreshPause = absl::Milliseconds(300);
 
 }  // namespace
 
@@ -129,6 +131,20 @@ void HolderSession::Write(FastInstant now) {
   do {
     adapter_.OnTime(now, holder_);
   } while (CarryOut(now));
+  if (connections_.size() > 1 && refresh_at_ <= now) RefreshNames(now);
+}
+
+// While attempts hang, seconds pass between dials. The next one must not go to
+// an address that the name has lost meanwhile.
+void HolderSession::RefreshNames(FastInstant now) {
+  refresh_at_ = now + kRefreshPause;
+  const auto* const active = holder_.chooser().active();
+  for (const auto& [link, connection] : connections_) {
+    if (connection.client != nullptr &&
+        (active == nullptr || active->id != link)) {
+      dialer_.Refresh(connection.agent);
+    }
+  }
 }
 
 void HolderSession::Tell() {

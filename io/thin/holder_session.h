@@ -100,6 +100,7 @@ class HolderSession {
   // True if the holder has been told something meanwhile.
   bool CarryOut(FastInstant now);
   void Send(Connection& connection, ClientRequest&& request);
+  void RefreshNames(FastInstant now);
   void Dial(FastInstant now, LinkId link, Connection& connection);
   void Flush(FastInstant now, LinkId link, Connection& connection);
   void Fail(FastInstant now, LinkId link, absl::Status status);
@@ -116,6 +117,7 @@ class HolderSession {
   std::vector<std::unique_ptr<LocalClient>> abandoned_;
   std::vector<absl::Status> failures_;  // the last of each agent
   FastInstant dialed_at_;
+  FastInstant refresh_at_;  // no name is resolved again before
   bool has_news_ = false;  // for the holder, since its last OnTime()
   FileDescriptor lifeline_;
   FileDescriptor lifeline_end_;  // that agents get

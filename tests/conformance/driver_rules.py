@@ -1,6 +1,7 @@
 """What only the code around a core can get wrong: its clock, its dialing and its reading."""
 
 import concurrent.futures
+import socket
 import time
 from typing import Any
 
@@ -120,6 +121,20 @@ def an_added_address_is_dialed_while_the_agent_is_not_ready(world: World) -> Non
 @rule("3.7", "names")
 def a_changed_address_is_dialed_while_the_agent_is_not_ready(world: World) -> None:
     _expect_new_address_dialed(world, _HOSTS[1:2])
+
+
+@rule("3.7")
+def a_name_is_resolved_while_attempts_hang(world: World) -> None:
+    silent = world.enter(socket.create_server((_HOSTS[0], 0)))
+    name, (old, new) = _relays_to(world, ["%s:%d" % silent.getsockname(), world.hub.clients])
+    client = world.client(name, launcher=_with_addresses(world, _HOSTS[:1]))
+    client.request(world.key)
+    # By then, seconds pass until an attempt makes room for the next.
+    await_true("it replaces two attempts", lambda: len(old.pairs) >= 5)
+    _set_addresses(world, _HOSTS[1:2])
+    attempts = len(old.pairs)
+    await_true("it dials again", lambda: new.pairs or len(old.pairs) > attempts)
+    expect(new.pairs, "it dials an address that the name no longer has")
 
 
 def _start_untrusted(world: World) -> str:

@@ -106,7 +106,7 @@ func (c *Coordinator) use(list string) *Error {
 		names = append(names, a.name)
 	}
 	d := newDriver(names, &c.config)
-	d.holder.Chooser.Recount = agents[0].recount
+	d.holder.Chooser.Recount = func(agent int) int { return agents[agent].recount() }
 	unprepared := agents[1:]
 	d.open = func(ctx context.Context, link *holder.Link) {
 		for _, a := range unprepared {

@@ -125,8 +125,8 @@ class Chooser:
         self.links: list[Link] = []
         self.active: Optional[Link] = None
         self.was_reached = False
-        # Asks the driver how many addresses the first entry of the list has by now.
-        self.recount: Optional[Callable[[], int]] = None
+        # Has the driver resolve an entry of the list again, and count its addresses so far.
+        self.recount: Optional[Callable[[int], int]] = None
         self._names = names
         self._timers = timers
         self._on_change = on_change
@@ -230,7 +230,7 @@ class Chooser:
         due_at = max(self._unfit_at(link), self._recount_at)
         if due_at > now:
             return due_at
-        self._addresses, self._recount_at = self.recount(), now + _RECOUNT_INTERVAL
+        self._addresses, self._recount_at = self.recount(0), now + _RECOUNT_INTERVAL
         return self._recount_at
 
     def _patience(self) -> float:
@@ -344,6 +344,9 @@ class Chooser:
         if len(links) >= _LINKS_PER_AGENT_MAX:
             oldest = next(each for each in links if each is not self.active)
             if now - oldest.opened_at < _DIAL_PATIENCE * 2**self._abandoned:
+                # The next attempt must not go to an address that the name has lost meanwhile.
+                if self.recount is not None:
+                    self.recount(agent)
                 return
             self._abandoned = min(self._abandoned + 1, 2)
             self.links.remove(oldest)

@@ -75,7 +75,7 @@ class Driver:
         self.pid = os.getpid()
         self.clock = Clock()
         self.holder = Holder([each.name for each in agents], timeout, os.urandom(16).hex())
-        self.holder.chooser.recount = agents[0].recount
+        self.holder.chooser.recount = lambda agent: agents[agent].recount()
         self.commands: collections.deque[Callable[[], object]] = collections.deque()
         # The locks whose blocks are open, and the threads that have entered them.
         self.blocks: dict[Lease, int] = {}

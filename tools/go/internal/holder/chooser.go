@@ -128,8 +128,8 @@ func memberAt(agent int, hello *wire.Reply) string { return fmt.Sprint(agent, " 
 type Chooser struct {
 	// Links are the connections that the driver keeps open.
 	Links []*Link
-	// Recount, if set, asks the driver how many addresses the first entry of the list has by now.
-	Recount func() int
+	// Recount, if set, has the driver resolve an entry of the list again, and count its addresses so far.
+	Recount func(agent int) int
 
 	active    *Link
 	member    string // of active, also after its end
@@ -287,7 +287,7 @@ func (c *Chooser) lookForAddresses() time.Duration {
 	if dueAt := Max(c.unfitAt(c.active), c.recountAt); dueAt > c.timers.Now {
 		return dueAt
 	}
-	c.noteAddresses(c.Recount())
+	c.noteAddresses(c.Recount(0))
 	c.recountAt = c.timers.Now + recountInterval
 	return c.recountAt
 }
@@ -430,6 +430,10 @@ func (c *Chooser) dial() {
 	}
 	if count >= linksPerAgentMax {
 		if now-oldest.openedAt < doubled(dialPatience, c.abandoned, 2) {
+			// The next attempt must not go to an address that the name has lost meanwhile.
+			if c.Recount != nil {
+				c.Recount(agent)
+			}
 			return
 		}
 		c.abandoned++

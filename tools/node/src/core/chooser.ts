@@ -31,8 +31,8 @@ export class Chooser {
   shortestPromiseMs = Infinity;
   /** Since when the renewals of each sender have been open or failing. */
   readonly stalls = new Map<object, number>();
-  /** Asks the driver how many addresses the first entry of the list has by now. */
-  recount?: () => number;
+  /** Has the driver resolve an entry of the list again, and count its addresses so far. */
+  recount?: (agent: number) => number;
 
   private search = new Search(0, 0);
   private addresses = 1;
@@ -120,7 +120,7 @@ export class Chooser {
     if (!active || !this.recount || this.choices > 1) return Infinity;
     const dueAt = Math.max(this.unfitAt(active), this.recountAt);
     if (dueAt > now) return dueAt;
-    this.addresses = this.recount();
+    this.addresses = this.recount(0);
     return this.recountAt = now + RECOUNT_INTERVAL_MS;
   }
 
@@ -212,7 +212,11 @@ export class Chooser {
     const links = this.links.filter((link) => link.agent === agent);
     if (links.length === LINKS_PER_AGENT_MAX) {
       const [oldest] = links.filter((link) => link !== this.active);
-      if (now < oldest.openedAt + DIAL_PATIENCE_MS * 2 ** Math.min(search.abandoned, 2)) return;
+      if (now < oldest.openedAt + DIAL_PATIENCE_MS * 2 ** Math.min(search.abandoned, 2)) {
+        // The next attempt must not go to an address that the name has lost meanwhile.
+        this.recount?.(agent);
+        return;
+      }
       search.abandoned++;
       this.drop(oldest);
     }

@@ -27,7 +27,7 @@ export class Driver {
     private readonly core: Core, private readonly agents: Agent[], private readonly outage: Outage,
     private readonly onFailure: () => void,
   ) {
-    core.chooser.recount = () => agents[0].recount?.() ?? 1;
+    core.chooser.recount = (agent) => agents[agent].recount?.() ?? 1;
   }
 
   /** Gives the core an input. It acts once for all inputs of this turn of the event loop. */
