@@ -121,6 +121,11 @@ class RunsTest(CronTest):
         self.cron("@every 100ms", "./work; true")
         self.assertEqual(self.await_lines("runs", 3)[:3], ["start", "end", "start"])
 
+    def test_a_run_whose_shell_is_killed_lasts_until_its_program_has_ended(self):
+        self.program("work", "echo start >> runs; kill -9 $PPID; sleep 1; echo end >> runs")
+        self.cron("@every 100ms", "./work; true")
+        self.assertEqual(self.await_lines("runs", 3)[:3], ["start", "end", "start"])
+
     def test_a_time_limit_ends_leftovers(self):
         self.cron("@every 1s", "sleep 600 & echo $! >> runs", "--time-limit=500ms")
         pid = self.await_lines("runs")[0]

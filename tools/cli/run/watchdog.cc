@@ -263,13 +263,14 @@ bool Watchdog::FollowInterruption() {
   return !groups.empty();
 }
 
-// The orphans of a crash may never end, so only a request to stop counts.
+// The orphans of a crash may never end, so only a signal from outside counts.
 bool Watchdog::OutlivesItsShell() const {
   const int status = state_->wait_status;
   if (state_->is_interrupted || !WIFSIGNALED(status)) return false;
   const int signal = WTERMSIG(status);
   const bool is_request = signal == SIGTERM || signal == SIGINT ||
-                          signal == SIGHUP || signal == SIGQUIT;
+                          signal == SIGHUP || signal == SIGQUIT ||
+                          signal == SIGKILL;
   return is_request && !job_.GroupsOfChildren(state_->command).empty();
 }
 
