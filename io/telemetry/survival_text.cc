@@ -200,7 +200,8 @@ std::string DescribeDuplicate(const Address& address) {
       "two processes have one identity: this member or the one at ",
       address.ToString(),
       " runs from a copy of a data directory, and both may grant locks. Stop "
-      "the copy, and empty its directory");
+      "the copy, and empty its directory and that of any member that has "
+      "followed it, before you restart the original");
 }
 
 std::string DescribeRemainingVoters(size_t voters) {
