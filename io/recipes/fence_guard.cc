@@ -72,7 +72,7 @@ absl::Status FenceGuard::WriteInFile(FencingToken token,
     highest = *read;
   }
   if (token < highest) return TooLate(token, highest);
-  if (token != highest_) {
+  if (token != highest_ || token != highest) {
     // Before what it stands for: whoever is late stays late, whatever happens.
     // Also if it is there already: who wrote it may have failed to sync it.
     const std::string line = absl::StrFormat(
@@ -80,7 +80,7 @@ absl::Status FenceGuard::WriteInFile(FencingToken token,
     absl::Status saved = WriteBytes(file.get(), 0, line, doing);
     if (!saved.ok()) return saved;
     if (fdatasync(file.get()) != 0) return DiskError(doing, errno);
-    if (highest_.IsNone()) SyncParent(path_);
+    if (highest_.IsNone() || highest.IsNone()) SyncParent(path_);
     highest_ = token;
   }
   return write();

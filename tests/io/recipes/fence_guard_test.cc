@@ -67,6 +67,15 @@ TEST_F(FenceGuardTest, AGuardRemembersWhatItsFileHasLost) {
   EXPECT_TRUE(absl::IsFailedPrecondition(Write(guard, 4)));
 }
 
+TEST_F(FenceGuardTest, AWriteWithTheSameTokenRestoresALostFile) {
+  FenceGuard guard(path_);
+  EXPECT_TRUE(Write(guard, 5).ok());
+  ASSERT_EQ(unlink(path_.c_str()), 0);
+  EXPECT_TRUE(Write(guard, 5).ok());
+  FenceGuard another(path_);
+  EXPECT_TRUE(absl::IsFailedPrecondition(Write(another, 4)));
+}
+
 // It lives on, with all that was open when it was forked.
 TEST_F(FenceGuardTest, AChildOfForkKeepsNobodyOut) {
   FenceGuard guard(path_);
