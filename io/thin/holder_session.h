@@ -118,7 +118,7 @@ class HolderSession {
   std::vector<absl::Status> failures_;  // the last of each agent
   FastInstant dialed_at_;
   FastInstant refresh_at_;  // no name is resolved again before
-  bool has_news_ = false;  // for the holder, since its last OnTime()
+  bool has_news_ = false;   // for the holder, since its last OnTime()
   FileDescriptor lifeline_;
   FileDescriptor lifeline_end_;  // that agents get
 };

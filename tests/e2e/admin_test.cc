@@ -132,6 +132,21 @@ TEST_F(AdminTest, TheVoteOfAProcessThatHangsGoesAtOnceAndItsLocksLater) {
   EXPECT_EQ(ExitCodeOf(hangs), 0);
 }
 
+TEST_F(AdminTest, StopAndKickSayThatTheirBoundExcludesPortableLocks) {
+  const auto say = [&](int agent, std::vector<std::string> words) {
+    words.insert(words.begin(), cluster_->program());
+    words.insert(words.end(), {"--agent", cluster_->SocketOf(agent)});
+    absl::StatusOr<ChildProcess> child = ChildProcess::Start(std::move(words));
+    return child.ok() ? child->Finish(absl::Now() + Patience()).output
+                      : child.status().ToString();
+  };
+  const int stopped = (leader_ + 1) % 3;
+  ASSERT_EQ(Ask(stopped, {"try", "job", "--ttl", "1h"}).exit_status.value, 0);
+  EXPECT_THAT(say(stopped, {"stop"}), HasSubstr("excludes portable locks"));
+  EXPECT_THAT(say(leader_, {"kick", AgentCluster::NameOf(stopped)}),
+              HasSubstr("excludes portable locks"));
+}
+
 TEST_F(AdminTest, StopIsACrashThatSaysWhatItCosts) {
   const int stopped = (leader_ + 1) % 3;
   const int other = (leader_ + 2) % 3;

@@ -44,6 +44,7 @@ class AgentCluster {
   ~AgentCluster();
 
   int size() const { return static_cast<int>(agents_.size()); }
+  const std::string& program() const { return program_; }
   // Agents are numbered from 0, and named from n1.
   static std::string NameOf(int agent);
   const std::string& AddressOf(int agent) const;

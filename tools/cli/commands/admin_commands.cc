@@ -22,6 +22,11 @@ namespace cachalot::tools {
 
 namespace {
 
+// They do not end with a member's session, and their holders may move them.
+constexpr char kExceptPortable[] =
+    "this excludes portable locks, such as those of `run`, which last until "
+    "they are released or expire; see `cachalot locks`\n";
+
 // The member that an answer is about; without a name if the leader does not
 // know it any more.
 MemberInfo MemberOf(const Answer& answer) {
@@ -108,6 +113,7 @@ ExitCode Kick(const ClientOptions& options, const AdminArguments& arguments) {
   } else {
     absl::StrAppend(&words, "; it holds no locks\n");
   }
+  absl::StrAppend(&words, kExceptPortable);
   if (voters.has_value())
     absl::StrAppend(&words, DescribeRemainingVoters(*voters), "\n");
   return Finish(WriteOutput(words));
@@ -137,7 +143,7 @@ ExitCode Stop(const ClientOptions& options, const AdminArguments& arguments) {
   if (answer.remaining > absl::ZeroDuration()) {
     absl::StrAppend(&words,
                     "its locks remain held until their leases expire, for ",
-                    Words(answer.remaining), " at most\n");
+                    Words(answer.remaining), " at most\n", kExceptPortable);
   } else {
     absl::StrAppend(&words, "it held no locks\n");
   }
