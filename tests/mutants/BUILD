@@ -749,7 +749,10 @@ mutants(
             "//io/recipes:cron_schedule.cc": ["tick_runs_unrecorded"],
         },
         "//tests/io/recipes:fence_guard_test": {
-            "//io/recipes:fence_guard.cc": ["fence_without_its_directory"],
+            "//io/recipes:fence_guard.cc": [
+                "fence_without_its_directory",
+                "lost_fence_stays_empty",
+            ],
         },
         "//tests/io/record:replay_test": {
             "//io/record:replay.cc": [
