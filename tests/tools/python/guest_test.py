@@ -225,6 +225,24 @@ class GuestTest(unittest.TestCase):
             "b'v'\n",
         )
 
+    def test_an_async_block_needs_no_main_thread_and_leaves_no_thread(self):
+        self.run_program(
+            """
+            import asyncio, threading
+            member = join()
+            async def work():
+                async with member.lock_async("k") as held:
+                    await held.set_value_async("v")
+                print([each for each in threading.enumerate() if not each.daemon] == threads)
+            def later():
+                threading.main_thread().join()
+                asyncio.run(work())
+            threads = [threading.main_thread(), threading.Thread(target=later)]
+            threads[1].start()
+            """,
+            "True\n",
+        )
+
     def test_a_member_does_not_leave_under_the_block_of_another_task(self):
         self.run_program(
             """

@@ -4,26 +4,20 @@ from __future__ import annotations
 
 import abc
 import contextlib
-import functools
-import os
 import sys
 import threading
 from typing import (
-    TYPE_CHECKING, Any, Callable, Coroutine, Generator, Iterable, Mapping, Optional, Protocol,
-    TypeVar, Union,
+    Any, Callable, Coroutine, Generator, Iterable, Mapping, Optional, Protocol, TypeVar, Union,
 )
 
 import cachalot
-from cachalot import _arguments, _watch
+from cachalot import _arguments, _unpatched, _watch
 from cachalot._arguments import Duration, Text
 from cachalot._errors import Cancelled, Deadlock, Error
 from cachalot._future import is_plain_event
 from cachalot._library import logger
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
-
-if TYPE_CHECKING:
-    from concurrent.futures import Executor
 
 T = TypeVar("T")
 
@@ -48,29 +42,33 @@ def poll_interval_ms(cancel: Optional[threading.Event], *, is_thread: bool = Tru
     return SIGNALS_EVERY_MS if must_poll else _IDLE_POLL_MS
 
 
-@functools.lru_cache(maxsize=1)
-def _executor_of(pid: int) -> Executor:
-    """All workers of the loop's own executor may be waiting for the lock that is to be released.
-    A child of fork() has none of its parent's workers."""
-    from concurrent.futures import ThreadPoolExecutor
+async def in_thread(function: Callable[..., T], *arguments: object) -> T:
+    """Runs `function` to its end, even if the task that awaits it is cancelled.
 
-    return ThreadPoolExecutor(thread_name_prefix="cachalot")
-
-
-async def in_executor(function: Callable[..., T], *arguments: object) -> T:
-    """Runs `function` to its end, even if the task that awaits it is cancelled."""
+    All workers of the loop's executor may be waiting for the lock that is to be released.
+    """
     import asyncio
 
     loop, is_done = _watch.running_loop(), asyncio.Event()
+    results: list[T] = []
+    errors: list[Exception] = []
 
-    def wake(_: object) -> None:
+    def call() -> None:
+        try:
+            results.append(function(*arguments))
+        except Exception as error:
+            errors.append(error)
         with contextlib.suppress(RuntimeError):  # The loop has been closed.
             loop.call_soon_threadsafe(is_done.set)
 
-    future = _executor_of(os.getpid()).submit(function, *arguments)
-    future.add_done_callback(wake)
+    try:
+        _unpatched.start_thread(call, ())
+    except RuntimeError:  # The process is at its limit of threads, or exits.
+        call()
     await is_done.wait()
-    return future.result()
+    if errors:
+        raise errors.pop()
+    return results[0]
 
 
 class Request:
@@ -187,16 +185,16 @@ class Grant(abc.ABC):
         """The holder of a lost lock has stopped working under it. Does not wait."""
 
     async def set_value_async(self, key: Optional[bytes], value: bytes, stays: bool) -> None:
-        await in_executor(self.set_value, key, value, stays)
+        await in_thread(self.set_value, key, value, stays)
 
     async def renew_async(self, ttl_ms: int) -> None:
-        await in_executor(self.renew, ttl_ms)
+        await in_thread(self.renew, ttl_ms)
 
     async def release_async(self) -> None:
-        await in_executor(self.release)
+        await in_thread(self.release)
 
     async def hand_over_async(self, heir: Optional[bytes]) -> bool:
-        return await in_executor(self.hand_over, heir)
+        return await in_thread(self.hand_over, heir)
 
 
 class Attempt(abc.ABC):
