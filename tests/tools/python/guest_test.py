@@ -189,6 +189,59 @@ class GuestTest(unittest.TestCase):
         )
         self.assert_has_left()
 
+    def test_a_member_that_ends_within_a_block_stops_that_block(self):
+        self.run_program(
+            """
+            import cachalot, signal
+            signal.signal(signal.SIGTERM, lambda *_: member.shutdown())
+            for name, use in {
+                "interrupt": lambda: time.sleep(0.1),
+                "write": lambda: held.set_value("v"),
+                "renewal": lambda: held.renew(),
+            }.items():
+                try:
+                    with join() as member:
+                        with member.lock("k", 600, raise_on_loss=name == "interrupt") as held:
+                            signal.raise_signal(signal.SIGTERM)
+                            use()
+                            print(name, "went on")
+                except cachalot.LockLost as error:
+                    print(name, error)
+            """,
+            "interrupt left\nwrite left\nrenewal left\n",
+        )
+        self.assert_has_left()
+
+    def test_a_child_of_fork_cannot_leave_within_an_inherited_block(self):
+        self.run_program(
+            """
+            import cachalot
+            member = join()
+            with member.lock("k"):
+                if os.fork() == 0:
+                    try:
+                        member.leave()
+                    except cachalot.Error:
+                        print("refused", flush=True)
+                    os._exit(0)
+                os.wait()
+            """,
+            "refused\n",
+        )
+
+    def test_a_member_leaves_after_a_block_whose_lock_was_revoked(self):
+        self.run_program(
+            """
+            member = join()
+            with member.lock("k", 600) as held:
+                revoke("k")
+                while held.remaining > 0:
+                    time.sleep(0.01)
+                member.leave()
+            """
+        )
+        self.assert_has_left()
+
     def test_a_member_that_leaves_after_its_block_gives_up_its_place(self):
         self.run_program(
             """

@@ -230,8 +230,10 @@ class Member(Locker):
         if self._life.leaves_later:
             return
         handle = self._open()
-        if not self._life.end_blocks():
+        # In a child of fork(), the library refuses the call.
+        if self._life.pid == os.getpid() and not self._life.end_blocks():
             handle.gives_up_place = gives_up_place
+            self._life.interrupt_caller()
         elif gives_up_place:
             _library.check(_library.C.cachalot_member_leave(handle))
         else:

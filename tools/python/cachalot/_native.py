@@ -11,7 +11,7 @@ from typing import Optional
 import cachalot
 from cachalot import _arguments, _library, _watch
 from cachalot._call import Attempt, Grant, Request
-from cachalot._errors import Error, Unavailable
+from cachalot._errors import Error, LockLost, Unavailable
 from cachalot._library import C, check
 from cachalot._process import Block, Life
 from cachalot._timers import NEVER
@@ -21,16 +21,18 @@ class MemberGrant(Grant):
     def __init__(self, handle: _library.LockHandle, life: Life) -> None:
         self._handle = handle
         self._life = life
-        self._was_closed = False
+        # Why it was lost, if the end of its block has released it since.
+        self._loss: Optional[str] = None
         self.token = C.cachalot_lock_token(handle)
 
     def remaining(self) -> float:
         return 0 if self._life.is_ending else self._validity()
 
     def loss_reason(self) -> str:
-        reason = str(C.cachalot_lock_loss_reason(self._handle).decode())
-        is_closed = self._was_closed or (reason == "none" and self._life.is_ending)
-        return "closed" if is_closed else reason
+        reason = self._loss or str(C.cachalot_lock_loss_reason(self._handle).decode())
+        if reason == "none" and self._life.is_ending:
+            return "left" if self._life.leaves_later else "closed"
+        return reason
 
     def enter_block(self, watch: Optional[_watch.Watch]) -> None:
         thread, task = threading.get_ident(), _watch.current_task_or_greenlet()
@@ -40,15 +42,19 @@ class MemberGrant(Grant):
         self._life.blocks[id(self)] = Block(thread, task, watch, validity, self._life.handle)
 
     def leave_block(self) -> None:
-        # The departure would wait for the end of this lock's validity.
-        if self._life.leaves_later and self._validity() > 0:
-            self._was_closed = True
+        # The departure would wait for the end of this lock's lease.
+        if self._life.leaves_later and self._handle:
+            self._loss = self.loss_reason()
             C.cachalot_lock_release(self._handle)
         self._life.blocks.pop(id(self), None)
 
     def _validity(self) -> float:
         # An interrupt may have ended the call, and with it the handle.
         return float(C.cachalot_lock_remaining_ns(self._handle)) / 1e9 if self._handle else 0
+
+    def _check_member(self) -> None:
+        if self._life.leaves_later:
+            raise LockLost(self.loss_reason())
 
     def value(self, number: int) -> bytes:
         size = ctypes.c_size_t()
@@ -59,10 +65,12 @@ class MemberGrant(Grant):
         C.cachalot_lock_made_progress(self._handle)
 
     def set_value(self, key: Optional[bytes], value: bytes, stays: bool) -> None:
+        self._check_member()
         key = _arguments.to_bytes(key)
         check(C.cachalot_lock_set_value(self._handle, key, value, len(value), stays), lost=True)
 
     def renew(self, ttl_ms: int) -> None:
+        self._check_member()
         check(C.cachalot_lock_renew(self._handle, ttl_ms), lost=True)
 
     def release(self) -> None:

@@ -112,6 +112,11 @@ class Life:
         self.close(leaves_later=can_wait)
         return False
 
+    def interrupt_caller(self) -> None:
+        """The caller may be a signal handler, whose interrupted block knows nothing of the end."""
+        watches = [block.watch for block in self.blocks.copy().values()]
+        _watch.tell_of_loss([each for each in watches if each and not each.is_lost])
+
     def _tell(self, blocks: Iterable[Block]) -> None:
         """The caller knows of the end, so its own thread is not interrupted."""
         for block in blocks:
