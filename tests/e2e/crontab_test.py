@@ -122,9 +122,15 @@ class RunsTest(CronTest):
         self.assertEqual(self.await_lines("runs", 3)[:3], ["start", "end", "start"])
 
     def test_a_run_whose_shell_is_killed_lasts_until_its_program_has_ended(self):
-        self.program("work", "echo start >> runs; kill -9 $PPID; sleep 1; echo end >> runs")
+        self.program("work", "trap '' TERM; echo start >> runs; kill -9 $PPID; sleep 1\n"
+                             "echo end >> runs")
         self.cron("@every 100ms", "./work; true")
         self.assertEqual(self.await_lines("runs", 3)[:3], ["start", "end", "start"])
+
+    def test_the_workers_of_a_killed_program_do_not_stall_its_job(self):
+        self.cron("@every 100ms", "sleep 600 & echo $! >> runs; kill -9 $$")
+        self.assertFalse(os.path.exists(f"/proc/{self.await_lines('runs', 2)[0]}"))
+        self.assertEqual(self.await_job(lambda job: job["last_run"])["last_run"]["exit_code"], 137)
 
     def test_a_time_limit_ends_leftovers(self):
         self.cron("@every 1s", "sleep 600 & echo $! >> runs", "--time-limit=500ms")

@@ -296,6 +296,7 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
                      .limit = Watchdog::LimitAfter(run_.time_limit),
                      .key = kCronPrefix + run_.job,
                      .announces_leftovers = false,
+                     .ends_with_killed_command = true,
                      .cgroup = &enclosure.cgroup()},
                     &state, std::move(tree), &lock, &streams);
   std::optional<ProcessId> parent = ProcessId::From(supervisor);

@@ -90,6 +90,7 @@ void Watchdog::Turn() {
   if (HasPassed(options_.limit)) EndAtLimit();
   if (state_->has_command_ended && (state_->is_lost || !FollowInterruption())) {
     if (state_->is_disarmed && !state_->has_terminated) return Finish();
+    if (options_.ends_with_killed_command) EndIfCommandWasKilled();
     HandleLeftovers();
     if (!state_->has_terminated && !OutlivesItsShell())
       state_->has_only_leftovers = true;
@@ -263,15 +264,27 @@ bool Watchdog::FollowInterruption() {
   return !groups.empty();
 }
 
-// The orphans of a crash may never end, so only a signal from outside counts.
+// The orphans of a crash may never end, so only a request to stop counts.
 bool Watchdog::OutlivesItsShell() const {
   const int status = state_->wait_status;
   if (state_->is_interrupted || !WIFSIGNALED(status)) return false;
   const int signal = WTERMSIG(status);
   const bool is_request = signal == SIGTERM || signal == SIGINT ||
-                          signal == SIGHUP || signal == SIGQUIT ||
-                          signal == SIGKILL;
+                          signal == SIGHUP || signal == SIGQUIT;
   return is_request && !job_.GroupsOfChildren(state_->command).empty();
+}
+
+void Watchdog::EndIfCommandWasKilled() {
+  const int status = state_->wait_status;
+  if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGKILL || state_->is_lost ||
+      state_->has_terminated || state_->has_only_leftovers ||
+      job_.GroupsOfChildren(state_->command).empty())
+    return;
+  streams_->Say(absl::StrCat("the command under ", Escape(options_.key),
+                             " was killed; sending SIGTERM to the processes "
+                             "that it started, and SIGKILL in ",
+                             Words(options_.grace)));
+  End();
 }
 
 void Watchdog::HandleLeftovers() {

@@ -100,6 +100,9 @@ class Watchdog {
     // If a signal kills the command, the lock counts as lost, not as released.
     bool is_lost_if_killed = false;
     bool announces_leftovers = true;
+    // If SIGKILL ends the command, its processes are ended too. They may still
+    // do its work, or wait for it for ever.
+    bool ends_with_killed_command = false;
     const JobCgroup* cgroup = nullptr;  // not owned
   };
 
@@ -132,6 +135,7 @@ class Watchdog {
   bool FollowInterruption();
   // Whether somebody else has signalled the command, and its work goes on.
   bool OutlivesItsShell() const;
+  void EndIfCommandWasKilled();
   void HandleLeftovers();
   void Terminate();
   void KillAfter(absl::Duration grace);
