@@ -212,6 +212,33 @@ class GuestTest(unittest.TestCase):
         )
         self.assert_has_left()
 
+    def test_a_member_that_leaves_does_not_interrupt_a_block_that_has_released(self):
+        self.run_program(
+            """
+            member = join()
+            with member.lock("k", raise_on_loss=True) as held:
+                held.release()
+                member.leave()
+            """
+        )
+        self.assert_has_left()
+
+    def test_the_interrupt_of_a_block_does_not_keep_a_member_that_leaves(self):
+        self.run_program(
+            """
+            import cachalot
+            member = join()
+            other = member.lock("other", 600)
+            try:
+                with member.lock("k", raise_on_loss=True):
+                    member.shutdown()
+            except cachalot.LockLost:
+                words = [os.environ["CACHALOT_PROGRAM"], "try", "other"]
+                print(subprocess.run(words, capture_output=True).returncode)
+            """,
+            "0\n",
+        )
+
     def test_a_child_of_fork_cannot_leave_within_an_inherited_block(self):
         self.run_program(
             """

@@ -233,6 +233,7 @@ class Member(Locker):
         # In a child of fork(), the library refuses the call.
         if self._life.pid == os.getpid() and not self._life.end_blocks():
             handle.gives_up_place = gives_up_place
+            del handle  # The traceback of the interrupt would keep the member from leaving.
             self._life.interrupt_caller()
         elif gives_up_place:
             _library.check(_library.C.cachalot_member_leave(handle))

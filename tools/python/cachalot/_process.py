@@ -40,6 +40,10 @@ class Block(NamedTuple):
     # The member renews the lock for as long as this refers to it, even if it is closed.
     member: Optional[MemberHandle]
 
+    def is_held(self) -> bool:
+        validity = self.validity()
+        return validity is not None and validity() > 0
+
 
 def _sleep(seconds: float) -> None:
     threading.Event().wait(seconds)  # Tests replace time.sleep().
@@ -114,7 +118,7 @@ class Life:
 
     def interrupt_caller(self) -> None:
         """The caller may be a signal handler, whose interrupted block knows nothing of the end."""
-        watches = [block.watch for block in self.blocks.copy().values()]
+        watches = [block.watch for block in self.blocks.copy().values() if block.is_held()]
         _watch.tell_of_loss([each for each in watches if each and not each.is_lost])
 
     def _tell(self, blocks: Iterable[Block]) -> None:
