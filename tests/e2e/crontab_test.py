@@ -132,6 +132,19 @@ class RunsTest(CronTest):
         self.assertFalse(os.path.exists(f"/proc/{self.await_lines('runs', 2)[0]}"))
         self.assertEqual(self.await_job(lambda job: job["last_run"])["last_run"]["exit_code"], 137)
 
+    def test_the_workers_of_a_program_that_is_killed_under_a_shell_end_with_the_run(self):
+        self.program("work", "sleep 600 & echo $! >> runs; kill -9 $$")
+        self.cron("@every 100ms", "./work; exit $?")
+        self.assertFalse(os.path.exists(f"/proc/{self.await_lines('runs', 2)[0]}"))
+
+    def test_a_stop_ends_when_a_run_that_ignores_it_is_killed(self):
+        # The shell kills itself when the signal arrives, which its worker ignores.
+        script = "trap '' TERM; sleep 600 & trap 'kill -9 $$' TERM; echo >> runs; wait"
+        cron = self.cron("@every 100ms", script, "--grace=100ms")
+        self.await_lines("runs")
+        cron.terminate()
+        self.assertEqual(cron.wait(PATIENCE_S), 143)
+
     def test_a_time_limit_ends_leftovers(self):
         self.cron("@every 1s", "sleep 600 & echo $! >> runs", "--time-limit=500ms")
         pid = self.await_lines("runs")[0]

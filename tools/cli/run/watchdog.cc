@@ -15,6 +15,7 @@
 #include "engine/base/check.h"
 #include "engine/types/request.h"
 #include "io/os/escape.h"
+#include "tools/base/child_process.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/ask.h"
 
@@ -88,9 +89,10 @@ void Watchdog::Turn() {
     Guard();
   }
   if (HasPassed(options_.limit)) EndAtLimit();
+  if (state_->has_command_ended && options_.ends_with_killed_command)
+    EndIfCommandWasKilled();
   if (state_->has_command_ended && (state_->is_lost || !FollowInterruption())) {
     if (state_->is_disarmed && !state_->has_terminated) return Finish();
-    if (options_.ends_with_killed_command) EndIfCommandWasKilled();
     HandleLeftovers();
     if (!state_->has_terminated && !OutlivesItsShell())
       state_->has_only_leftovers = true;
@@ -275,8 +277,9 @@ bool Watchdog::OutlivesItsShell() const {
 }
 
 void Watchdog::EndIfCommandWasKilled() {
-  const int status = state_->wait_status;
-  if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGKILL || state_->is_lost ||
+  // A shell passes the signal of its program on as an exit code.
+  const int code = ExitStatus::FromWaitStatus(state_->wait_status).value;
+  if (code != 128 + SIGKILL || state_->is_lost || state_->is_disarmed ||
       state_->has_terminated || state_->has_only_leftovers ||
       job_.GroupsOfChildren(state_->command).empty())
     return;
