@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -66,7 +67,7 @@ class SocketFolder {
     CHECK(mkdtemp(path.data()) != nullptr);
     path_ = path;
   }
-  ~SocketFolder() { rmdir(path_.c_str()); }
+  ~SocketFolder() { std::filesystem::remove_all(path_); }
   SocketFolder(const SocketFolder&) = delete;
   SocketFolder& operator=(const SocketFolder&) = delete;
 
