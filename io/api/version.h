@@ -5,7 +5,7 @@
 
 namespace cachalot {
 
-// The library's version, such as "0.12.0".
+// The library's version, such as "0.13.0".
 absl::string_view LibraryVersion();
 
 // The version of the protocol. Members work together if theirs are the same;

@@ -74,7 +74,7 @@ __all__ = [
     "version",
 ]
 
-__version__ = "0.12.0"
+__version__ = "0.13.0"
 
 if TYPE_CHECKING:
     version: str
