@@ -43,8 +43,9 @@ type Config struct {
 	// CertFile may be a folder. Its client.pem is then the certificate, and its
 	// client.key, ca.pem and, if it exists, crl.pem serve for those not set.
 	CertFile, KeyFile, CAFile, CRLFile string
-	// Logf reports, once, each outage through which a call has waited for
-	// Timeout. The default is log.Printf.
+	// Logf reports each lost lock, the locks for which Close waits, and, once,
+	// each outage through which a call has waited for Timeout. It is called from
+	// other goroutines. The default is log.Printf.
 	Logf func(format string, arguments ...any)
 }
 
@@ -125,6 +126,7 @@ func (c *Coordinator) loseAll() {
 	for _, lock := range c.held {
 		if lock.reason == nil {
 			lock.reason = fmt.Errorf("%w: %s", ErrNotHeld, panicDetail)
+			lock.logLoss(panicDetail)
 		}
 		lock.cancel(lock.reason)
 	}
@@ -224,6 +226,27 @@ func (c *Coordinator) GetLocks() (map[string]string, error) {
 	return owners, nil
 }
 
+// locksInUse returns the locks that are valid and not released. It needs the driver's mutex.
+func (c *Coordinator) locksInUse() (locks []*HeldLock) {
+	for _, lock := range c.held {
+		if lock.observeAt(c.driver.holder.Timers.Now) > 0 {
+			locks = append(locks, lock)
+		}
+	}
+	return locks
+}
+
+// keysOf returns the first keys of locks, sorted and without repetitions.
+func keysOf(locks []*HeldLock) (keys []string) {
+	isListed := map[string]bool{}
+	for _, lock := range locks {
+		if !isListed[lock.key] {
+			isListed[lock.key], keys = true, append(keys, lock.key)
+		}
+	}
+	return sorted(keys)
+}
+
 // Close ends all waits and the contexts of all locks, releases the locks, and
 // closes the connections. It returns the first error of those releases, which go
 // on after Config.Timeout.
@@ -237,12 +260,16 @@ func (c *Coordinator) GetLocks() (map[string]string, error) {
 func (c *Coordinator) Close() error {
 	var releasing []*HeldLock
 	d := c.driver
+	defer d.log.flush()
 	d.do(func() {
 		d.holder.Close()
 		for _, lock := range c.held {
 			if !lock.isWatched.Load() && lock.beginRelease("") && lock.reason == ErrReleased {
 				releasing = append(releasing, lock)
 			}
+		}
+		if inUse := c.locksInUse(); len(inUse) > 0 {
+			d.log.printf("cachalot: Close is waiting for the release of %s", quoteKeys(keysOf(inUse)))
 		}
 	})
 	if !d.awaitStop(holder.Min(closePatience, c.config.Timeout)) && !d.keepsLocks() {

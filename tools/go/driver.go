@@ -35,6 +35,7 @@ type driver struct {
 	mutex   sync.Mutex
 	holder  *holder.Holder
 	now     func() time.Duration
+	log     *logger
 	outages outages
 	routes  map[*holder.Link]*route
 	open    func(context.Context, *holder.Link)
@@ -57,8 +58,8 @@ func newDriver(names []string, config *Config) *driver {
 	}
 	core := holder.Config{Agents: names, Timeout: config.Timeout, Secret: hex.EncodeToString(secret[:]), Slack: boottime.Granularity}
 	d := &driver{holder: holder.New(core), routes: map[*holder.Link]*route{}, wakeAt: holder.Never, stopped: make(chan struct{})}
-	d.failed = make(chan struct{})
-	d.now, d.outages = boottime.Now, outages{timeout: config.Timeout, logf: config.Logf}
+	d.failed, d.log = make(chan struct{}), &logger{logf: config.Logf}
+	d.now, d.outages = boottime.Now, outages{timeout: config.Timeout, log: d.log}
 	d.timer = time.AfterFunc(holder.Never, func() { d.do(func() { d.wakeAt = holder.Never }) })
 	d.timer.Stop()
 	return d

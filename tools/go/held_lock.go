@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -158,10 +159,13 @@ func (l *HeldLock) onLoss() {
 		l.reason = ErrReleased
 	case holder.Expired:
 		l.reason = ErrExpired
+		l.logLoss(l.causeOfExpiry())
 	case holder.Revoked:
 		l.reason = fmt.Errorf("%w: %s", ErrRevoked, text)
+		l.logLoss("it was revoked: " + text)
 	default:
 		l.reason = fmt.Errorf("%w: %s", ErrNotHeld, text)
+		l.logLoss("the agent says that it is not held: " + text)
 	}
 	l.cancel(l.reason)
 	// Close and Coordinator.Release find it for as long as it may exclude others.
@@ -170,6 +174,17 @@ func (l *HeldLock) onLoss() {
 	} else {
 		l.coordinator.driver.holder.Timers.Set(&holder.Timer{}, l.lease.ValidUntil(), l.forget)
 	}
+}
+
+func (l *HeldLock) causeOfExpiry() string {
+	if l.lease.EndsWithMaximumHold() {
+		return "it has reached HoldAtMost"
+	}
+	return "its lease expired without a renewal"
+}
+
+func (l *HeldLock) logLoss(cause string) {
+	l.coordinator.driver.log.printf("cachalot: lost the lock %q (token %v): %s", l.key, l.token, strings.TrimSuffix(cause, ": "))
 }
 
 func (l *HeldLock) forget() {

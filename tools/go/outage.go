@@ -9,7 +9,7 @@ import (
 // outages reports once each outage that a wait would hide (contract.md, rule 2.7).
 type outages struct {
 	timeout          time.Duration
-	logf             func(format string, arguments ...any)
+	log              *logger
 	lookAt, reportAt time.Duration // reportAt is zero without an outage
 	hadProblem       bool
 }
@@ -30,8 +30,7 @@ func (o *outages) look(h *holder.Holder) {
 		o.reportAt = now + o.timeout
 	case hasProblem && o.reportAt <= now:
 		o.reportAt = holder.Never
-		// A log that blocks must not delay renewals.
-		go o.logf("cachalot: still waiting for the lock %q (waiting calls: %d): %s",
+		o.log.printf("cachalot: still waiting for the lock %q (waiting calls: %d): %s",
 			stuck[0].Body.ExactKey(), len(stuck), toError(h.Calls.Explain(stuck[0])).Detail)
 	case !hasProblem && !o.hadProblem: // a retry that happens to be on its way does not end it
 		o.reportAt = 0

@@ -55,5 +55,6 @@ func (t *TestCluster) Lose(key string) error {
 			err = nil
 		}
 	})
+	t.driver.log.flush()
 	return err.of("lose", key)
 }

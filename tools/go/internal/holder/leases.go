@@ -91,6 +91,9 @@ func (l *Lease) ValidUntil() time.Duration {
 // StopAt returns when the application is told to stop, unless the lease is extended.
 func (l *Lease) StopAt() time.Duration { return l.ValidUntil() - l.margin }
 
+// EndsWithMaximumHold reports whether its validity reaches as far as its maximum hold allows.
+func (l *Lease) EndsWithMaximumHold() bool { return l.leaseEnd >= l.renewUntil && !l.isCutShort() }
+
 // bindsTo reports whether the death of this process is to free it.
 func (l *Lease) bindsTo(link *Link) bool {
 	return (link.peer.IsLocal || l.Loss == Closed && !link.peer.IsOld) && l.Terms.HoldAtLeast == 0
