@@ -2,6 +2,7 @@
 //
 // Acquire returns a lock with a fencing token and a context that ends before
 // the lease does. Lock, Renew and Release manage locks by key instead.
+// Election.Lead runs a leader's work, and Drain shuts a service down.
 //
 // A lock survives the restart or failure of its agent if the package reaches
 // that agent or another of its list within the lease. On other systems than
@@ -57,8 +58,14 @@ type Coordinator struct {
 	driver  *driver
 
 	// Under the driver's mutex.
-	held  map[Token]*HeldLock  // until they are released, or their validity ends
-	byKey map[string]*HeldLock // those that Lock took
+	held      map[Token]*HeldLock  // until they are released, or their validity ends
+	byKey     map[string]*HeldLock // those that Lock took
+	releasing map[*HeldLock]bool   // until their release or detachment is answered
+	leading   map[*HeldLock]bool   // those of Lead, until it has resigned
+
+	// Closed under the driver's mutex.
+	shuttingDown chan struct{} // at the first Drain or Close
+	drainEnded   chan struct{} // when a drain finds nothing held, or times out
 }
 
 // NewCoordinator returns a client of agent that fails over to others, in order.
@@ -80,6 +87,8 @@ func NewCoordinator(agent string, others []string, config *Config) *Coordinator 
 
 func newCoordinator(config *Config) *Coordinator {
 	c := &Coordinator{held: map[Token]*HeldLock{}, byKey: map[string]*HeldLock{}}
+	c.releasing, c.leading = map[*HeldLock]bool{}, map[*HeldLock]bool{}
+	c.shuttingDown, c.drainEnded = make(chan struct{}), make(chan struct{})
 	if config != nil {
 		c.config = *config
 	}
@@ -257,13 +266,20 @@ func keysOf(locks []*HeldLock) (keys []string) {
 // the lock: at once over a socket, and within a minute over TLS. An agent that stops in
 // that minute leaves the lock to its lease, so over TLS Close fails with ErrUnknown
 // if the lease outlasts the validity.
+//
+// The lock of Lead stays renewed until its work returns. Once Drain has been called,
+// Close releases no lock. A service should shut down with Drain.
 func (c *Coordinator) Close() error {
 	var releasing []*HeldLock
 	d := c.driver
 	defer d.log.flush()
 	d.do(func() {
+		closeOnce(c.shuttingDown)
 		d.holder.Close()
 		for _, lock := range c.held {
+			if d.holder.IsDraining || lock.lease.Terms.OutlastsClose {
+				continue
+			}
 			if !lock.isWatched.Load() && lock.beginRelease("") && lock.reason == ErrReleased {
 				releasing = append(releasing, lock)
 			}

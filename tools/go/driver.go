@@ -32,18 +32,19 @@ type route struct {
 // driver drives a holder with connections and a clock. Whichever goroutine has
 // an event runs the holder, under the mutex.
 type driver struct {
-	mutex   sync.Mutex
-	holder  *holder.Holder
-	now     func() time.Duration
-	log     *logger
-	outages outages
-	routes  map[*holder.Link]*route
-	open    func(context.Context, *holder.Link)
-	later   []func() // events that arose within a turn
-	timer   *time.Timer
-	wakeAt  time.Duration
-	onStop  func()        // may be nil
-	stopped chan struct{} // closed when the holder is closed and has cleaned up
+	mutex     sync.Mutex
+	holder    *holder.Holder
+	now       func() time.Duration
+	log       *logger
+	outages   outages
+	routes    map[*holder.Link]*route
+	open      func(context.Context, *holder.Link)
+	later     []func() // events that arose within a turn
+	timer     *time.Timer
+	wakeAt    time.Duration
+	onStop    func()        // may be nil
+	afterTurn func()        // may be nil
+	stopped   chan struct{} // closed when the holder is closed and has cleaned up
 
 	inbox inbox
 
@@ -137,6 +138,9 @@ func (d *driver) turn(event func()) {
 		deadline = d.flush()
 	}
 	d.outages.look(d.holder)
+	if d.afterTurn != nil {
+		d.afterTurn()
+	}
 	if d.holder.IsIdle() {
 		if d.holder.IsClosed {
 			d.stop()

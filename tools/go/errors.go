@@ -9,6 +9,7 @@ import (
 )
 
 // The error of every call matches exactly one of these two with errors.Is.
+// The exceptions are a DrainError, and an error that Lead passes on from its work.
 var (
 	// ErrRefused means that the call had no effect.
 	ErrRefused = errors.New("refused")

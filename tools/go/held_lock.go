@@ -30,6 +30,7 @@ type HeldLock struct {
 	cancel         func(error)
 	isWatched      atomic.Bool   // the program will learn of a loss, so Close leaves the release to it
 	released       chan struct{} // closed when result is final
+	term           *term         // nil unless Lead has taken the lock
 
 	// Under the driver's mutex.
 	lease  *holder.Lease
@@ -91,7 +92,13 @@ func (l *HeldLock) Values() []string {
 // Context returns a context that ends shortly before the lease could, and when
 // the lock is revoked, lost or released. Pass it to the work that needs the lock.
 // context.Cause returns the same as Err.
+//
+// For the lock of Lead it returns the context of the work, which may end while
+// the lock is still held and Err is nil.
 func (l *HeldLock) Context() context.Context {
+	if l.term != nil {
+		return l.term
+	}
 	l.isWatched.Store(true)
 	return lockContext{l.ctx, l}
 }
@@ -302,7 +309,9 @@ func (l *HeldLock) beginRelease(heir string) bool {
 		return false
 	}
 	l.stage = releasedInTime
+	l.coordinator.releasing[l] = true
 	h.Release(l.lease, heir, func(reply *wire.Reply) {
+		delete(l.coordinator.releasing, l)
 		l.result = reply
 		close(l.released)
 	})

@@ -30,7 +30,11 @@ func (l *HeldLock) Detach(ttl time.Duration) (string, error) {
 	if err == nil {
 		d := l.coordinator.driver
 		_, err = l.use(context.Background(), func(onDone holder.Handler) *holder.Call {
-			d.holder.Detach(l.lease, ttl, onDone)
+			l.coordinator.releasing[l] = true
+			d.holder.Detach(l.lease, ttl, func(reply *wire.Reply) {
+				delete(l.coordinator.releasing, l)
+				onDone(reply)
+			})
 			return nil
 		})
 		d.do(func() { l.beginRelease("") }) // in case it was lost before

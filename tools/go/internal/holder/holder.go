@@ -30,6 +30,8 @@ type Holder struct {
 	Calls    Calls
 	Leases   Leases
 	IsClosed bool
+	// IsDraining stays true after the close.
+	IsDraining bool
 
 	timeout   time.Duration
 	who       wire.Who
@@ -81,7 +83,9 @@ func (h *Holder) Flush() time.Duration {
 
 // Begin starts a call.
 func (h *Holder) Begin(call *Call) {
-	if h.IsClosed {
+	if h.IsDraining && call.endsAtDrain() {
+		call.OnDone(draining())
+	} else if h.IsClosed {
 		call.OnDone(closed())
 	} else {
 		h.Calls.begin(call)

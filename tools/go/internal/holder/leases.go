@@ -34,10 +34,11 @@ const (
 
 // Terms say how a lock is kept.
 type Terms struct {
-	TTL         time.Duration
-	Renews      bool
-	HoldAtLeast time.Duration
-	HoldAtMost  time.Duration // zero: no limit
+	TTL           time.Duration
+	Renews        bool
+	OutlastsClose bool // it is for work that the library has started (rule 1.3)
+	HoldAtLeast   time.Duration
+	HoldAtMost    time.Duration // zero: no limit
 }
 
 // holdEnd returns the end of a maximum hold that begins now.
@@ -56,6 +57,8 @@ type Lease struct {
 	Terms      Terms
 	IsPortable bool
 	Values     []string
+	// Confirmation is the length of the confirmation with which its own validity ends.
+	Confirmation time.Duration
 
 	Loss     Loss
 	LossText string
@@ -186,8 +189,9 @@ func (s *Leases) Stop(lease *Lease, loss Loss, text string) {
 
 // close tells each holder. No lease is extended any more, and one that outlasts
 // its validity is bound to the connection (rule 1.3).
+// A lease with Terms.OutlastsClose is exempt once the application has it.
 func (s *Leases) close() {
-	leases := s.inOrder(func(lease *Lease) bool { return lease.Loss == 0 })
+	leases := s.inOrder(func(lease *Lease) bool { return lease.Loss == 0 && !(lease.Terms.OutlastsClose && lease.isConfirmed) })
 	for _, lease := range leases {
 		s.Stop(lease, Closed, "")
 	}
@@ -240,7 +244,9 @@ func (s *Leases) promiseEnd(lease *Lease, sentAt, promise time.Duration) time.Du
 
 func (s *Leases) extend(lease *Lease, sentAt, promise time.Duration, isRenewal bool) {
 	now := s.timers.Now
-	lease.validUntil = Max(lease.validUntil, s.promiseEnd(lease, sentAt, promise))
+	if end := s.promiseEnd(lease, sentAt, promise); end > lease.validUntil {
+		lease.validUntil, lease.Confirmation = end, end-sentAt
+	}
 	quarter := Max((lease.validUntil-sentAt)/4, askPause/2)
 	if isRenewal {
 		if lease.renewAt = sentAt + quarter; quarter > 4*batchInterval {
