@@ -29,6 +29,7 @@ sh_test(
     data = glob(["**/*.go"]) + [
         "go.mod",
         "//tools/benchmark:load",
+        "//tools/examples/service:sources",
     ],
     tags = SECOND_STAGE,
 )

@@ -15,7 +15,8 @@ export GOENV=off GOFLAGS=-buildvcs=false GOPROXY=off TMPDIR="${scratch}"
 
 # For the second stage.
 if [[ "${1:-}" == --lint ]]; then
-  unformatted="$(gofmt -l tools/go tools/benchmark/load tests/tools/go)"
+  service=tools/examples/service/service.go
+  unformatted="$(gofmt -l tools/go tools/benchmark/load tests/tools/go "${service}")"
   if [[ -n "${unformatted}" ]]; then
     echo "Run gofmt -w on: ${unformatted}"
     exit 1
@@ -23,6 +24,7 @@ if [[ "${1:-}" == --lint ]]; then
   (cd tools/benchmark/load && go vet .)
   cd tests/tools/go
   go vet example.com/cachalot/...
+  go vet "../../../${service}"
   for system in darwin windows; do
     GOOS="${system}" go vet example.com/cachalot example.com/cachalot/examples/...
   done
