@@ -9,10 +9,7 @@ import cachalot.io.Threads;
 import cachalot.json.Fields;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -255,13 +252,7 @@ public final class Client implements AutoCloseable {
    *     closed
    */
   public LockState get(String key) {
-    return stateOf(key, read(key, "lock", Fields.of("key", Arguments.key(key))));
-  }
-
-  static LockState stateOf(String key, Fields state) {
-    LockSummary summary = LockSummary.of(key, state.objects("locks"));
-    int waiters = Math.max(summary.waiters(), state.objects("waiters").size());
-    return new LockState(summary.holders(), waiters, state.text("value"));
+    return LockState.of(key, read(key, "lock", Fields.of("key", Arguments.key(key))));
   }
 
   /**
@@ -274,26 +265,7 @@ public final class Client implements AutoCloseable {
    *     closed
    */
   public List<LockSummary> list(String prefix) {
-    Fields query = Fields.of("prefix", Arguments.text("the prefix", prefix, 0, 1024));
-    Map<String, List<Fields>> entries = new LinkedHashMap<>();
-    Fields after = new Fields();
-    while (after != null) {
-      Fields page = read(prefix, "locks", after.with(query));
-      after = null;
-      for (Fields entry : page.objects("locks")) {
-        entries.computeIfAbsent(entry.text("key"), any -> new ArrayList<>()).add(entry);
-        after = page.flag("more") ? positionOf(entry) : null;
-      }
-    }
-    return entries.entrySet().stream()
-        .map(each -> LockSummary.of(each.getKey(), each.getValue())).toList();
-  }
-
-  private static Fields positionOf(Fields entry) {
-    Fields position = entry.has("key_base64")
-        ? Fields.of("after_base64", entry.text("key_base64"))
-        : Fields.of("after", entry.text("key"));
-    return position.with("after_token", entry.has("token") ? entry.text("token") : null);
+    return LockSummary.list(this, prefix);
   }
 
   /**

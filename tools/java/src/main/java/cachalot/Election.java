@@ -104,7 +104,7 @@ public final class Election {
     String cursor = readEndlessly("events").text("cursor");
     try (Watch watch = new Watch(client, key, Fields.of("key", key), cursor)) {
       while (true) {
-        Optional<Leader> leader = leaderOf(Client.stateOf(key, readEndlessly("lock")));
+        Optional<Leader> leader = leaderOf(LockState.of(key, readEndlessly("lock")));
         if (!leader.equals(known)) {
           return leader;
         }
