@@ -42,6 +42,8 @@ public final class HeldLock implements AutoCloseable {
 
   Holder holder(Consumer<Reply> done) {
     return new Holder() {
+      private boolean isLossLogged;
+
       @Override
       public void granted(Lease granted) {
         lease = granted;
@@ -60,7 +62,8 @@ public final class HeldLock implements AutoCloseable {
           onLoss.run();
         }
         stop.raise(cause);
-        if (cause != Reply.CLOSED) {
+        if (cause != Reply.CLOSED && !isLossLogged) {
+          isLossLogged = true;
           Threads.log(Level.WARNING, String.join(": ", key(), cause.text()), null);
         }
       }
@@ -239,7 +242,7 @@ public final class HeldLock implements AutoCloseable {
     } catch (LockLostException e) {
       throw e;
     } catch (CachalotException e) {
-      Threads.LOG.log(Level.WARNING, "the release is not confirmed: " + e.getMessage());
+      Threads.write(Level.WARNING, "the release is not confirmed: " + e.getMessage(), null);
     }
   }
 
