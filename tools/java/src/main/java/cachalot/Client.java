@@ -5,9 +5,7 @@ import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Connection;
 import cachalot.io.Loop;
-import cachalot.io.Threads;
 import cachalot.json.Fields;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -32,6 +30,7 @@ public final class Client implements AutoCloseable {
   final Loop loop;
   final String owner;
   final LocalQueues queues = new LocalQueues();
+  final Shutdown shutdown = new Shutdown(this);
 
   private final long timeout;
 
@@ -338,20 +337,30 @@ public final class Client implements AutoCloseable {
   }
 
   /**
+   * Shuts the client down without disturbing its holders. It refuses new acquires, ends all waits
+   * and each {@link Election#lead}, and renews the held locks. It closes the client after the last
+   * release, or at the timeout. A lock that is still held then is renewed until its release or the
+   * exit of the process. Any thread may call this, also a shutdown hook, and more than once.
+   *
+   * @param timeout the longest wait for the holders; an interrupt does not end it
+   * @return the keys of the locks that were still held at the timeout, which are also logged
+   */
+  public List<String> drain(Duration timeout) {
+    return shutdown.drain(Arguments.wait(timeout));
+  }
+
+  /**
    * Ends all waits and watches, tells each holder to stop, and waits for their releases for up to
-   * the timeout. A lock that is still in use then is renewed until its holder releases it.
+   * the timeout. A lock that is still in use then is renewed until its holder releases it. To let
+   * holders finish their work, call {@link #drain} instead.
    */
   @Override
   public void close() {
-    beginClosing();
-    if (!loop.awaitClosed(timeout)) {
-      Threads.LOG.log(Level.WARNING, "the client is closed, but not all its locks are released");
-    }
+    shutdown.close(timeout);
   }
 
   void beginClosing() {
-    queues.close();
-    loop.close();
+    shutdown.beginClosing();
   }
 
   Fields read(String subject, String route, Fields query) {

@@ -4,6 +4,7 @@ import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Result;
 import cachalot.json.Fields;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -18,6 +19,23 @@ public final class Election {
    */
   public record Leader(long token, String label, String value) {}
 
+  /**
+   * What a leader does during one term.
+   *
+   * @param <E> the checked exception that it may throw
+   */
+  @FunctionalInterface
+  public interface Work<E extends Exception> {
+    /**
+     * Works until a stop is requested, and then returns promptly.
+     *
+     * @param lock the leader's lock, for its token; {@code lead} releases it
+     * @param stop the signal to return, which is new for each term
+     * @throws E if the work fails
+     */
+    void run(HeldLock lock, StopToken stop) throws E;
+  }
+
   private final Client client;
   private final String key;
 
@@ -27,7 +45,65 @@ public final class Election {
   }
 
   /**
-   * Waits until this candidate leads. Releasing the lock resigns.
+   * Campaigns through any outage, and runs the work in a new thread for each term that it wins. It
+   * resigns only after the work has returned, and campaigns again if the leadership was lost or in
+   * danger. The lease is 30 s, and the label is the client's owner.
+   *
+   * <p>It returns after a shutdown: {@link Client#drain}, {@link Client#close}, or an interrupt of
+   * the calling thread, whose flag stays set. The work is asked to stop, and is never interrupted.
+   * It also returns when the work has returned without being asked to.
+   *
+   * <p><b>If the work still runs when the lock's validity is about to end, this halts the JVM</b>
+   * with the exit code 70, so that no successor starts beside it.
+   *
+   * @param <E> the checked exception of the work
+   * @param work what the leader does
+   * @throws E if the work fails while the leadership is safe, or at a shutdown
+   * @throws CachalotException if retrying cannot help, as with a missing access rule
+   */
+  public <E extends Exception> void lead(Work<E> work) throws E {
+    lead(work, LockOptions.defaults());
+  }
+
+  /**
+   * Like {@link #lead(Work)}, with options such as the lease, and the owner as the label.
+   *
+   * @param <E> the checked exception of the work
+   * @param work what the leader does
+   * @param options how to acquire the lock
+   * @throws E if the work fails while the leadership is safe, or at a shutdown
+   * @throws IllegalArgumentException if the options ask for anything but one exclusive key, or name
+   *     held locks
+   * @throws CachalotException if retrying cannot help, as with a missing access rule
+   */
+  public <E extends Exception> void lead(Work<E> work, LockOptions options) throws E {
+    lead(work, options, Watchdog.HALT);
+  }
+
+  /**
+   * Like {@link #lead(Work, LockOptions)}, with another reaction to work that does not stop.
+   *
+   * @param <E> the checked exception of the work
+   * @param work what the leader does
+   * @param options how to acquire the lock
+   * @param onOverrun runs in place of the halt, in another thread and at most once for each term;
+   *     a successor may then start beside the work, for which this call keeps waiting
+   * @throws E if the work fails while the leadership is safe, or at a shutdown
+   * @throws IllegalArgumentException if the options ask for anything but one exclusive key, or name
+   *     held locks
+   * @throws CachalotException if retrying cannot help, as with a missing access rule
+   */
+  public <E extends Exception> void lead(Work<E> work, LockOptions options, Runnable onOverrun)
+      throws E {
+    Arguments.require(options.isOneExclusiveKey() && options.heldLocks().isEmpty(),
+        "a leader holds one exclusive key, and names no held locks");
+    new Candidate<>(client, key, options, Objects.requireNonNull(work, "work"),
+        Objects.requireNonNull(onOverrun, "onOverrun")).run();
+  }
+
+  /**
+   * Waits until this candidate leads. Releasing the lock resigns. Unlike with {@link #lead(Work)},
+   * the caller must stop its work in time, and campaign again.
    *
    * @param label what others see as the owner, of up to 64 bytes
    * @return the leader's lock

@@ -1,7 +1,6 @@
 package cachalot;
 
 import cachalot.LocalQueues.Turn;
-import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Clock;
 import java.util.Optional;
@@ -43,7 +42,7 @@ public final class FencedLock implements Lock {
   @Override
   public void lock() {
     enter(turn -> {
-      checkOpen(turn.begun.join());
+      Client.check(key, turn.begun.join());
       return Optional.of(new Attempt(client, key, options, Time.NEVER).join(Attempt::lock));
     });
   }
@@ -75,7 +74,7 @@ public final class FencedLock implements Lock {
       if (turn.begun.join(0) == null) {
         return Optional.empty();
       }
-      checkOpen(turn.begun.join());
+      Client.check(key, turn.begun.join());
       return client.tryAcquire(key, options);
     });
   }
@@ -102,7 +101,7 @@ public final class FencedLock implements Lock {
       if (turn.begun.await(end - Clock.SYSTEM.now()) == null) {
         return Optional.empty();
       }
-      checkOpen(turn.begun.join());
+      Client.check(key, turn.begun.join());
       return new Attempt(client, key, options, Math.max(0, end - Clock.SYSTEM.now())).await();
     });
   }
@@ -176,12 +175,6 @@ public final class FencedLock implements Lock {
     if (turn.unreported > 0 && --turn.unreported == 0) {
       // A closed client would otherwise renew the lock for ever.
       client.loop.post(core -> turn.held.lease.endAfterOneLease());
-    }
-  }
-
-  private void checkOpen(boolean isOpen) {
-    if (!isOpen) {
-      throw new CachalotException(key, Reply.CLOSED);
     }
   }
 

@@ -246,6 +246,11 @@ public final class HeldLock implements AutoCloseable {
     }
   }
 
+  /** Why the lock is lost, or null. */
+  Reply loss() {
+    return loss;
+  }
+
   /** Sets a brief action that runs at least once when the lock is lost. */
   void onLoss(Runnable action) {
     onLoss = action;

@@ -1,5 +1,6 @@
 package cachalot;
 
+import cachalot.core.Reply;
 import cachalot.io.Result;
 import java.util.HashMap;
 import java.util.Map;
@@ -9,8 +10,8 @@ import java.util.WeakHashMap;
 final class LocalQueues {
   /** One thread's place, and then its grant. Only that thread uses the grant and the counts. */
   static final class Turn {
-    /** True when the thread may ask the cluster; false if the client is closed before. */
-    final Result<Boolean> begun = new Result<>();
+    /** OK when the thread may ask the cluster, or the refusal of a drain or a close. */
+    final Result<Reply> begun = new Result<>();
     HeldLock held;
     long holds;
     /** The holds for which the thread has not been told that the grant has ended. */
@@ -26,7 +27,8 @@ final class LocalQueues {
   private final Map<String, Turn> firsts = new HashMap<>();
   /** A lost grant leaves its queue, but stays here until it is unlocked or its thread ends. */
   private final Map<Thread, Map<String, Turn>> owned = new WeakHashMap<>();
-  private boolean isClosed;
+  /** What a new turn gets: OK until the client drains or closes. */
+  private Reply admission = Reply.OK;
 
   /** The latest turn that the calling thread has not ended, or null. */
   synchronized Turn own(String key) {
@@ -40,7 +42,7 @@ final class LocalQueues {
   synchronized void join(String key, Turn turn, boolean bypassesQueue) {
     owned.computeIfAbsent(Thread.currentThread(), any -> new HashMap<>()).put(key, turn);
     if (bypassesQueue) {
-      turn.begun.complete(!isClosed);
+      turn.begun.complete(admission);
       return;
     }
     Turn first = firsts.getOrDefault(key, turn);
@@ -49,8 +51,8 @@ final class LocalQueues {
     turn.previous.next = turn;
     first.previous = turn;
     firsts.put(key, first);
-    if (isClosed || first == turn) {
-      turn.begun.complete(!isClosed);
+    if (!admission.isOk() || first == turn) {
+      turn.begun.complete(admission);
     }
   }
 
@@ -67,7 +69,7 @@ final class LocalQueues {
     if (next == turn) {
       firsts.remove(key);
     } else if (firsts.replace(key, turn, next)) {
-      next.begun.complete(true);
+      next.begun.complete(admission);
     }
   }
 
@@ -81,11 +83,11 @@ final class LocalQueues {
     leave(key, turn);
   }
 
-  synchronized void close() {
-    isClosed = true;
+  synchronized void close(Reply refusal) {
+    admission = admission.isOk() ? refusal : admission;
     for (Turn first : firsts.values()) {
       for (Turn turn = first.next; turn != first; turn = turn.next) {
-        turn.begun.complete(false);
+        turn.begun.complete(admission);
       }
     }
   }

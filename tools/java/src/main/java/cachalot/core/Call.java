@@ -14,6 +14,8 @@ abstract class Call {
   /** The link on which a copy is unanswered, or null. */
   Link openOn;
   long id;
+  /** Whether only a close or a drain limits the call, as for an observer's read. */
+  boolean isEndless;
 
   private final Consumer<Reply> done;
   private final Timers.Timer deadline;
@@ -65,6 +67,7 @@ abstract class Call {
   final void start(long until) {
     core.calls.add(this);
     locks().forEach(Lease::beginUse);
+    isEndless = until >= Time.NEVER;
     deadline.set(until);
     submit();
   }
@@ -76,6 +79,10 @@ abstract class Call {
 
   final boolean isOpen() {
     return core.calls.contains(this);
+  }
+
+  final boolean isWait() {
+    return lane == Lane.WAITS || isEndless;
   }
 
   final void submit() {

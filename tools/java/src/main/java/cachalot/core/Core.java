@@ -31,6 +31,8 @@ public final class Core {
   boolean isClosed;
 
   private final String secret;
+  /** The answer to new acquires and waits after a drain or a close, or null. */
+  private Reply refusal;
 
   public Core(Host host, int agents, long timeout) {
     this.host = host;
@@ -79,8 +81,8 @@ public final class Core {
   public Acquisition acquire(Terms terms, long wait, List<Lease> holding, Holder holder) {
     Acquisition acquisition = new Acquisition(this, terms, wait, holding, holder);
     acquisition.start();
-    if (isClosed) {
-      acquisition.abort(Reply.CLOSED);
+    if (refusal != null) {
+      acquisition.abort(refusal);
     }
     return acquisition;
   }
@@ -88,8 +90,8 @@ public final class Core {
   public Adoption adopt(Terms terms, Fields ticket, Holder holder) {
     Adoption adoption = new Adoption(this, terms, ticket, holder);
     adoption.start();
-    if (isClosed) {
-      adoption.abort(Reply.CLOSED);
+    if (refusal != null) {
+      adoption.abort(refusal);
     }
     return adoption;
   }
@@ -120,17 +122,28 @@ public final class Core {
     call.start(until);
     if (isClosed) {
       call.fail(Reply.CLOSED);
+    } else if (refusal != null && call.isWait()) {
+      call.fail(refusal);
     }
+  }
+
+  /** Ends all waits and refuses new ones. Holders are not notified, and keep their locks. */
+  public void drain() {
+    endWaits(Reply.DRAINING);
+  }
+
+  private void endWaits(Reply cause) {
+    refusal = refusal == null ? cause : refusal;
+    adoptions.values().stream().flatMap(Set::stream).toList()
+        .forEach(adoption -> adoption.abort(cause));
+    List.copyOf(acquisitions).forEach(acquisition -> acquisition.abort(cause));
+    List.copyOf(calls).stream().filter(Call::isWait).forEach(call -> call.fail(cause));
   }
 
   /** Ends all waits and tells all holders to stop. Their locks are renewed until then (1.3). */
   public void close() {
     isClosed = true;
-    adoptions.values().stream().flatMap(Set::stream).toList()
-        .forEach(adoption -> adoption.abort(Reply.CLOSED));
-    List.copyOf(acquisitions).forEach(acquisition -> acquisition.abort(Reply.CLOSED));
-    List.copyOf(calls).stream().filter(call -> call.lane == Lane.WAITS)
-        .forEach(call -> call.fail(Reply.CLOSED));
+    endWaits(Reply.CLOSED);
     leases.values().stream().filter(lease -> lease.isHeld() && !(lease instanceof Anchor))
         .forEach(lease -> lease.onStop.accept(Reply.CLOSED));
     if (links.current != null && !links.current.isLocal) {
@@ -152,6 +165,7 @@ public final class Core {
    */
   public void succeed(Core discarded) {
     isClosed = discarded.isClosed;
+    refusal = discarded.refusal;
     membership.inherit(discarded.membership);
     for (Call call : discarded.calls) {
       call.cleanUpIn(this);
@@ -172,6 +186,22 @@ public final class Core {
   /** Whether nothing is left but releases that await the end of a minimum hold. */
   public boolean isSettled() {
     return calls.isEmpty() && leases.values().stream().noneMatch(Lease::isInUse);
+  }
+
+  /** Whether a drain or a close has begun, no lock is in use, and every release is answered. */
+  public boolean isDrained() {
+    return refusal != null && leases.values().stream().noneMatch(Core::hasHolder)
+        && calls.stream().noneMatch(call -> call.lane == Lane.HOLDERS);
+  }
+
+  /** The sorted keys of the locks that the application has not released. */
+  public List<String> heldKeys() {
+    return leases.values().stream().filter(Core::hasHolder)
+        .map(lease -> lease.terms.claim().text("key")).distinct().sorted().toList();
+  }
+
+  private static boolean hasHolder(Lease lease) {
+    return lease.isInUse() && !(lease instanceof Anchor);
   }
 
   Fields credentials() {

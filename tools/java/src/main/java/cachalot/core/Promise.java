@@ -16,6 +16,11 @@ public record Promise(long deadline, long length) {
     return deadline - Math.min(length / 10, Time.SECOND);
   }
 
+  /** When a leader is asked to stop, although a renewal may still succeed. */
+  public long dangerAt() {
+    return deadline - length / 3;
+  }
+
   long halfAt() {
     return deadline - length / 2;
   }

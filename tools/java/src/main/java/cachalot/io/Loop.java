@@ -49,6 +49,7 @@ public final class Loop implements Host {
   private final Queue<Consumer<Core>> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isAsleep = new AtomicBoolean();
   private final Result<Boolean> settled = new Result<>();
+  private final Result<Boolean> drained = new Result<>();
   private final ReentrantLock afterEnd = new ReentrantLock();
   private final SecureRandom secureRandom = new SecureRandom();
   private Core core;
@@ -122,6 +123,11 @@ public final class Loop implements Host {
       Threads.awaitEnd(thread);
     }
     return isSettled;
+  }
+
+  /** After {@link Core#drain}: waits for a limited time until every release is answered. */
+  public void awaitDrained(long nanos) {
+    drained.join(nanos);
   }
 
   private void run() {
@@ -202,6 +208,7 @@ public final class Loop implements Host {
       Threads.log(Level.DEBUG, "cannot close the selector", e);
     }
     runLateTasks();
+    drained.complete(true);
     helpers.close().forEach(Threads::awaitEnd);
     settled.complete(true);
   }
@@ -231,6 +238,9 @@ public final class Loop implements Host {
     }
     long wake = core.settle();
     connections.values().forEach(Connection::flush);
+    if (core.isDrained()) {
+      drained.complete(true);
+    }
     if (isClosed && core.isBusy() && core.isSettled()) {
       settled.complete(true);
     }

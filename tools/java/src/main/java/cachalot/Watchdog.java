@@ -1,0 +1,80 @@
+package cachalot;
+
+import cachalot.core.Promise;
+import cachalot.core.Time;
+import cachalot.io.Clock;
+import cachalot.io.Threads;
+import java.lang.System.Logger.Level;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Watches the deadline of one term: it signals the danger, and reacts to work that outlasts its
+ * lock. It depends on neither the client's thread nor the log, and needs no memory to wait.
+ */
+final class Watchdog {
+  /** Ends the process without shutdown hooks. The code is EX_SOFTWARE of sysexits.h. */
+  static final Runnable HALT = () -> Runtime.getRuntime().halt(70);
+
+  /** A sleep does not count a suspend of the machine. */
+  private static final long LONGEST_SLEEP = 250 * Time.MILLISECOND;
+  private static final long LOG_TIMEOUT_MAX = 100 * Time.MILLISECOND;
+
+  private final HeldLock lock;
+  private final StopToken stop;
+  private final Runnable onOverrun;
+  private final Thread thread = Threads.create("cachalot-watchdog", this::watch);
+  private final Thread reporter;
+  private volatile boolean isCancelled;
+
+  Watchdog(HeldLock lock, StopToken stop, Runnable onOverrun) {
+    this.lock = lock;
+    this.stop = stop;
+    this.onOverrun = onOverrun;
+    String text = Threads.printable(lock.key())
+        + ": the leader's work has not returned, and its lock is about to expire; "
+        + (onOverrun == HALT ? "ending the process with exit code 70" : "calling onOverrun");
+    String line = "cachalot: " + text;
+    reporter = Threads.create("cachalot-overrun", () -> {
+      // The logger may be slow, buffered, or already shut down.
+      System.err.println(line);
+      Threads.LOG.log(Level.ERROR, text);
+    });
+  }
+
+  void start() {
+    thread.start();
+  }
+
+  void cancel() {
+    isCancelled = true;
+    LockSupport.unpark(thread);
+  }
+
+  private void watch() {
+    while (!isCancelled) {
+      long now = Clock.SYSTEM.now();
+      // A revocation or a loss does not change the last confirmation.
+      Promise promise = lock.lease.promise();
+      boolean isStopping = stop.isRequested();
+      if (now >= promise.stopAt() && !isCancelled) {
+        overrun(Math.min((promise.deadline() - promise.stopAt()) / 4, LOG_TIMEOUT_MAX));
+        return;
+      }
+      long next = isStopping ? promise.stopAt() : promise.dangerAt();
+      // Code in a container of applications may interrupt any thread.
+      Thread.interrupted();
+      LockSupport.parkNanos(Math.min(next - now, LONGEST_SLEEP));
+    }
+  }
+
+  private void overrun(long logTimeout) {
+    try {
+      reporter.start();
+      reporter.join(logTimeout / Time.MILLISECOND + 1);
+    } catch (InterruptedException e) {
+      // The reaction matters more than its log line.
+    } finally {
+      onOverrun.run();
+    }
+  }
+}
