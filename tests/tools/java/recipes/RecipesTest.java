@@ -3,11 +3,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import cachalot.Client;
 import cachalot.LockLostException;
 import cachalot.TestCluster;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -18,7 +21,8 @@ import org.springframework.integration.support.locks.LockRegistry;
 /** The recipes of the manual, which java_test.sh extracts. */
 final class RecipesTest {
   private final TestCluster cluster = new TestCluster();
-  private final LockProvider provider = new CachalotLockProvider(cluster.connect());
+  private final Client client = cluster.connect();
+  private final LockProvider provider = new CachalotLockProvider(client);
 
   @AfterEach
   void close() {
@@ -65,6 +69,26 @@ final class RecipesTest {
   @Test
   void shedLockInterruptsATaskThatLosesItsLock() {
     SimpleLock lock = lock().orElseThrow();
+    cluster.lose("shedlock/task");
+    assertThrows(InterruptedException.class, new CountDownLatch(1)::await);
+    assertThrows(LockLostException.class, lock::unlock);
+  }
+
+  @Test
+  void shedLockLetsATaskFinishAfterTheClose() throws InterruptedException {
+    SimpleLock lock = lock().orElseThrow();
+    assertEquals(List.of("shedlock/task"), client.drain(Duration.ZERO));
+    assertTrue(lock().isEmpty());
+    assertFalse(new CountDownLatch(1).await(200, TimeUnit.MILLISECONDS));
+    lock.unlock();
+    assertTrue(cluster.connect().tryAcquire("shedlock/task").isPresent());
+  }
+
+  @Test
+  void shedLockInterruptsATaskThatLosesItsLockAfterTheClose() throws InterruptedException {
+    SimpleLock lock = lock().orElseThrow();
+    client.drain(Duration.ZERO);
+    assertFalse(new CountDownLatch(1).await(200, TimeUnit.MILLISECONDS));
     cluster.lose("shedlock/task");
     assertThrows(InterruptedException.class, new CountDownLatch(1)::await);
     assertThrows(LockLostException.class, lock::unlock);

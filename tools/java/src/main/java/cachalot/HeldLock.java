@@ -28,6 +28,7 @@ public final class HeldLock implements AutoCloseable {
 
   private final Terms terms;
   private final StopSignal stop;
+  private final StopSignal stopAtLoss;
   private final AtomicBoolean isReleased = new AtomicBoolean();
   /** Why the lock is lost. Closing the client stops the holder, but loses nothing. */
   private volatile Reply loss;
@@ -38,6 +39,7 @@ public final class HeldLock implements AutoCloseable {
     this.client = client;
     this.terms = terms;
     stop = new StopSignal(key(), client.loop.helpers);
+    stopAtLoss = new StopSignal(key(), client.loop.helpers);
   }
 
   Holder holder(Consumer<Reply> done) {
@@ -60,6 +62,7 @@ public final class HeldLock implements AutoCloseable {
         if (cause != Reply.CLOSED) {
           loss = cause;
           onLoss.run();
+          stopAtLoss.raise(cause);
         }
         stop.raise(cause);
         if (cause != Reply.CLOSED && !isLossLogged) {
@@ -101,6 +104,7 @@ public final class HeldLock implements AutoCloseable {
       Reply cause = lease.whyExpired();
       client.loop.post(core -> lease.stop(cause));
       loss = cause;
+      stopAtLoss.raise(cause);
       stop.raise(cause);
     }
     return 0;
@@ -129,6 +133,16 @@ public final class HeldLock implements AutoCloseable {
    */
   public CompletableFuture<LockLostException> lost() {
     return stop.newFuture();
+  }
+
+  /**
+   * Like {@link #lost}, but {@link Client#close} does not complete it. The client renews the lock
+   * after a close, and a loss during that time does complete it.
+   *
+   * @return a future of the loss
+   */
+  public CompletableFuture<LockLostException> lostIgnoringClose() {
+    return stopAtLoss.newFuture();
   }
 
   /** {@return the value at the grant, or the latest that this holder has set} */
