@@ -81,12 +81,12 @@ final class DrainTest {
 
   @Test
   void aHolderIsNotDisturbed() throws Exception {
-    HeldLock lock = client.acquire("k", LockOptions.defaults().lease(Duration.ofSeconds(4)));
+    HeldLock lock = client.acquire("kept", LockOptions.defaults().lease(Duration.ofSeconds(4)));
     Future<LockLostException> lost = lock.lost();
     Task<List<String>> drain = startDrain();
     long deadline = lock.lease.promise().deadline();
     while (lock.lease.promise().deadline() == deadline) {
-      assertTrue(client.verify("k", lock.token()));
+      assertTrue(client.verify("kept", lock.token()));
     }
     lock.setValue("v", false);
     assertTrue(lock.isHeld());
@@ -94,7 +94,8 @@ final class DrainTest {
     lock.release();
     assertEquals(List.of(), drain.result());
     assertFalse(lost.isDone());
-    assertEquals(List.of(), log.with(""));
+    assertEquals(List.of(), log.with("kept"));
+    assertEquals(List.of(), log.with("drain"));
     assertEquals(Reason.CLOSED,
         assertThrows(CachalotException.class, () -> client.get("k")).reason());
   }

@@ -89,7 +89,8 @@ final class LeadTest {
     Task<List<String>> drain = Task.start(() -> client.drain(LONG));
     assertResignsOnlyAfterTheWork(leader, term);
     assertEquals(List.of(), drain.result());
-    assertEquals(List.of(), log.with(""));
+    assertEquals(List.of(), log.with(KEY));
+    assertEquals(List.of(), log.with("drain"));
   }
 
   @Test
