@@ -29,6 +29,12 @@ final class CloseTest implements Host, Holder {
     assertEquals(List.of("renew-shared"), binding);
   }
 
+  @Test
+  void anAnchorIsNotNamedAsHeld() {
+    holdAndClose(20);
+    assertEquals(20, core.heldKeys().size());
+  }
+
   private void holdAndClose(int count) {
     for (int i = 0; i < count; i++) {
       Terms terms = new Terms(Fields.of("key", "key" + i), new Fields(), 10 * Time.MINUTE, 0);
