@@ -45,8 +45,8 @@ extract_examples() {
 test_lint() {
   local -a sources
   # Checkstyle cannot parse the declaration of a module.
-  mapfile -t sources < <(find -L tools/java "$here" tools/benchmark/load -name '*.java' \
-    ! -name module-info.java)
+  mapfile -t sources < <(find -L tools/java "$here" tools/benchmark/load tools/examples/service \
+    -name '*.java' ! -name module-info.java)
   checkstyle -c tools/java/checkstyle.xml "${sources[@]}"
   echo 'import java.util.List; class Planted {}' >"$work/Planted.java"
   checkstyle -c tools/java/checkstyle.xml "$work/Planted.java" >"$work/findings" && return 1
