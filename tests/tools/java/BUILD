@@ -19,6 +19,9 @@ load("//tests:stages.bzl", "ALONE", "SECOND_STAGE")
         "//tests/conformance:suite",
         "//tests/conformance/adapters/cpp:adapter",
     ]),
-    ("lint", ["//tools/benchmark:load"]),
+    ("lint", [
+        "//tools/benchmark:load",
+        "//tools/examples/service:sources",
+    ]),
     ("maven", []),
 ]]
