@@ -4,6 +4,7 @@ import { Core } from "./core/core.js";
 import { type Held, Lease, type Terms } from "./core/lease.js";
 import { type Body, type Done, failure, type GiveUp, type Report } from "./core/protocol.js";
 import { CachalotError, type Effect, escapeControls } from "./errors.js";
+import { nameLocks, warn } from "./log.js";
 import type { ConnectOptions } from "./options.js";
 import { onAbort } from "./signals.js";
 import type { Agent } from "./transport/agent.js";
@@ -12,7 +13,7 @@ import { Outage } from "./transport/outage.js";
 
 const CANCELLED = failure("cancelled", "the call was cancelled");
 
-const warn = (message: string): void => process.emitWarning(message, "CachalotWarning");
+const logLoss = ({ key }: Lease, reason: string): void => warn(`lost the lock "${key}": ${reason}`);
 
 /** Presents the core's operations as promises that a signal can cancel. */
 export class Session {
@@ -21,9 +22,11 @@ export class Session {
   /** Each ends a promise of the application if the driver fails. */
   private readonly awaited = new Set<() => void>();
   private closing?: Promise<void>;
+  private isWaitLogged = false;
 
   constructor(agents: Agent[], { timeoutMs = 10_000, onOutage = warn }: ConnectOptions) {
     this.core = new Core(agents.map(({ name }) => name), timeoutMs, randomUUID);
+    this.core.leases.onLoss = logLoss;
     // Deferred, so that the application never runs inside the driver.
     const report = (why: string): void => void Promise.resolve(
       `no agent has served this client for ${timeoutMs} ms, and it keeps trying: ${why}`)
@@ -94,7 +97,17 @@ export class Session {
     if (lease) this.driver.run(() => leases.heed(lease, notice));
   }
 
+  /** The keys of the locks that the application has not released, in order. */
+  heldKeys(): string[] {
+    if (this.driver.failure) return [];
+    const leases = [...this.core.leases.byToken.values()].filter((lease) => lease.isConfirmed);
+    return [...new Set(leases.map(({ key }) => key))].sort();
+  }
+
   close(): Promise<void> {
+    const keys = this.isWaitLogged ? [] : this.heldKeys();
+    this.isWaitLogged = true;
+    if (keys.length > 0) warn(`close() waits for the release of ${nameLocks(keys)}`);
     this.driver.run(() => this.core.close());
     return this.closing ??= this.driver.stop();
   }
@@ -130,8 +143,13 @@ export class Session {
   private fail(): void {
     for (const end of this.awaited) end();
     this.awaited.clear();
-    for (const lease of this.core.leases.byToken.values()) if (lease.isConfirmed) lease.onChange();
-    warn(this.failureError().message);
+    const { message } = this.failureError();
+    warn(message);
+    for (const lease of this.core.leases.byToken.values()) {
+      if (!lease.isConfirmed) continue;
+      if (!lease.isLost) logLoss(lease, message);
+      lease.onChange();
+    }
   }
 
   private failureError(effect?: Effect): CachalotError {

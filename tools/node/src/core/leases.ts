@@ -24,6 +24,8 @@ export class Leases {
   readonly byToken = new Map<string, Lease>();
   /** Those that the next flush renews, unless their shared lease does. */
   readonly due = new Set<Lease>();
+  /** Called once for each lock that ends, or is about to, while the application has it. */
+  onLoss?: (lease: Lease, reason: string) => void;
   private mayListen = true;
   private readonly listenPause: Timer = { fire: () => { this.mayListen = true; } };
 
@@ -86,6 +88,7 @@ export class Leases {
     lease.shared?.detach(lease);
     this.due.delete(lease);
     this.resumeCalls(lease);
+    if (lease.isConfirmed) this.onLoss?.(lease, reason);
     if (!wasTold) lease.onChange();
   }
 
@@ -138,6 +141,7 @@ export class Leases {
     if (lease.isConfirmed && now >= lease.deadline) {
       lease.isGone = true;
       if (lease.isRenewed) this.stop(lease, "it was not renewed before its deadline");
+      else if (!lease.isLost) this.onLoss?.(lease, "it expired after the client was closed");
       return void this.release(lease);
     }
     const deadline = lease.isConfirmed ? lease.deadline : Infinity;
