@@ -5,7 +5,11 @@ module.exports = typescript.config(
   { rules: { eqeqeq: "error", "max-len": ["error", 100] } },
   {
     files: ["**/*.mjs"],
-    languageOptions: { globals: { AbortController: "readonly", AbortSignal: "readonly" } },
+    languageOptions: {
+      globals: {
+        AbortController: "readonly", AbortSignal: "readonly", console: "readonly", fetch: "readonly",
+      },
+    },
     rules: { "no-undef": "error" },
   },
   {

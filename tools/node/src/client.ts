@@ -1,14 +1,16 @@
 import { hostname } from "node:os";
 import { duration } from "./core/protocol.js";
+import { drain } from "./drain.js";
 import {
   electionKey, type Leader, leaderOf, leaders, type Leadership, leadershipOf,
 } from "./elections.js";
 import { CachalotError } from "./errors.js";
+import { lead } from "./lead.js";
 import { Hold, type Lock, type LockHandle } from "./lock.js";
 import {
   ADOPT, type AdoptOptions, CALL, type CallOptions, CAMPAIGN, type CampaignOptions, checkCallback,
-  checkKey, checkOptions, checkToken, CONNECT, type ConnectOptions, LOCK, type LockOptions, termsOf,
-  text,
+  checkKey, checkOptions, checkTimeout, checkToken, CONNECT, type ConnectOptions, LEAD,
+  type LeadOptions, LOCK, type LockOptions, termsOf, text,
 } from "./options.js";
 import {
   list, type LockEvent, type LockState, type LockSummary, type PrefixEvent, snapshot, watch,
@@ -102,6 +104,20 @@ export class Client {
     return this.withLock(electionKey(name), options, (lock) => callback(leadershipOf(lock)));
   }
 
+  /**
+   * Runs the work whenever this client leads the election, until a shutdown or until the work
+   * returns by itself. Ends the process if the work is about to outlast the leadership.
+   */
+  async lead(
+    name: string, options: LeadOptions,
+    work: (leadership: Leadership, stop: AbortSignal) => unknown,
+  ): Promise<void> {
+    checkOptions(options, LEAD);
+    checkCallback(work, "work");
+    const claim = { key: electionKey(name), owner: options.owner ?? this.#owner };
+    return lead(this.#session, claim, options, work);
+  }
+
   async leader(name: string, options: CallOptions = {}): Promise<Leader | undefined> {
     return leaderOf(await this.get(electionKey(name), options));
   }
@@ -111,6 +127,15 @@ export class Client {
     const key = electionKey(name);
     return leaders(this.watch(key, options),
       async () => (await snapshot(this.#session, key, options.signal, true)).state);
+  }
+
+  /**
+   * Refuses new acquires, ends waits and `lead`, and closes the client after the last release or
+   * at the timeout. Returns the keys of the locks that were still held then.
+   */
+  async drain(timeoutMs: number): Promise<string[]> {
+    checkTimeout(timeoutMs, "timeoutMs");
+    return drain(this.#session, timeoutMs);
   }
 
   /** Cancels waits, tells holders to stop, and resolves when their locks have ended. */

@@ -15,10 +15,10 @@ export function electionKey(name: string): string {
   return `election/${name}`;
 }
 
-export function leadershipOf(lock: Lock): Leadership {
+export function leadershipOf(lock: Lock, signal = lock.signal): Leadership {
   return serializable<Leadership>({
     token: lock.token,
-    signal: lock.signal,
+    signal,
     get remainingMs() { return lock.remainingMs; },
     async proclaim(value) {
       text(0, 4076)(value, "value");

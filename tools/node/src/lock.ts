@@ -54,6 +54,7 @@ export class Hold {
 
   /** Runs the callback, and releases the lease when the callback has settled. */
   async run<T>(callback: (lock: Lock) => T | Promise<T>): Promise<T> {
+    if (this.session.isDraining) return this.session.refuse(this.lease);
     try {
       this.checkHeld();
       this.session.scope(this.lease);
@@ -74,6 +75,7 @@ export class Hold {
   }
 
   async handle(): Promise<LockHandle> {
+    if (this.session.isDraining) return this.session.refuse(this.lease);
     const end = async (isQuiet: boolean): Promise<void> => {
       const loss = this.released || isQuiet ? undefined : this.loss();
       await this.release();
@@ -86,7 +88,7 @@ export class Hold {
     });
   }
 
-  private lock(): Lock {
+  lock(): Lock {
     const { lease, session } = this;
     const signal = (): AbortSignal => (this.live ??= this.watch()).signal;
     let value = lease.grant.values?.[0] ?? "";
@@ -151,7 +153,7 @@ export class Hold {
 }
 
 /** By its methods, so that one that a compiler has rewritten counts too. */
-function isGenerator(value: unknown): boolean {
+export function isGenerator(value: unknown): boolean {
   const { next, throw: raise } = Object(value) as Partial<Generator>;
   return typeof next === "function" && typeof raise === "function";
 }

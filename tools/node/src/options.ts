@@ -52,6 +52,13 @@ export interface CampaignOptions extends CallOptions {
   holdAtMostMs?: number;
 }
 
+export interface LeadOptions extends Pick<CampaignOptions, "ttlMs" | "owner"> {
+  /** Shuts `lead` down: it stops the work, resigns when the work has returned, and resolves. */
+  signal?: AbortSignal;
+  /** Replaces the end of the process if the work still runs when the validity is about to end. */
+  onOverrun?: (message: string) => void;
+}
+
 export interface LockOptions extends CampaignOptions {
   mode?: Mode;
   /** Makes the lock a semaphore of this size. */
@@ -114,6 +121,7 @@ export function termsOf(options: LockOptions): Terms {
 
 export const checkKey = text(1, 1024);
 export const checkCallback = must("a function", (value) => typeof value === "function");
+export const checkTimeout = range(0, 2 ** 31 - 1);
 export const checkToken = must("a bigint or a string of digits",
   (value) => typeof value === "bigint" || (typeof value === "string" && /^\d+$/.test(value)));
 
@@ -143,6 +151,7 @@ export const CONNECT = {
 export const CALL = { signal: must("an AbortSignal", (value) => value instanceof AbortSignal) };
 export const ADOPT = { ...CALL, ttlMs, holdAtMostMs: range(0, Infinity) };
 export const CAMPAIGN = { ...ADOPT, waitMs: range(0, Infinity), owner: text(0, 64) };
+export const LEAD = { ...CALL, ttlMs, owner: CAMPAIGN.owner, onOverrun: checkCallback };
 export const LOCK = {
   ...CAMPAIGN, ...DEMAND, also, holding, delayMs: range(0, 60_000), holdAtLeastMs: range(0, DAY_MS),
 };

@@ -2,7 +2,9 @@ import { randomUUID } from "node:crypto";
 import type { Claim, Wish } from "./core/acquisition.js";
 import { Core } from "./core/core.js";
 import { type Held, Lease, type Terms } from "./core/lease.js";
-import { type Body, type Done, failure, type GiveUp, type Report } from "./core/protocol.js";
+import {
+  type Body, CLOSED, type Done, failure, type GiveUp, type Report,
+} from "./core/protocol.js";
 import { CachalotError, type Effect, escapeControls } from "./errors.js";
 import { nameLocks, warn } from "./log.js";
 import type { ConnectOptions } from "./options.js";
@@ -12,15 +14,24 @@ import { Driver } from "./transport/driver.js";
 import { Outage } from "./transport/outage.js";
 
 const CANCELLED = failure("cancelled", "the call was cancelled");
+const DRAINING = failure("closed", "the client is draining, so it begins no acquire or watch");
 
 const logLoss = ({ key }: Lease, reason: string): void => warn(`lost the lock "${key}": ${reason}`);
 
 /** Presents the core's operations as promises that a signal can cancel. */
 export class Session {
+  isDraining = false;
+  /** The calls of `lead` that have not returned. */
+  readonly candidates = new Set<Promise<void>>();
+  private readonly ender = new AbortController();
+  /** Aborts at the first drain or close. */
+  readonly ending: AbortSignal = this.ender.signal;
   private readonly core: Core;
   private readonly driver: Driver;
   /** Each ends a promise of the application if the driver fails. */
   private readonly awaited = new Set<() => void>();
+  /** The open acquires, adoptions and watches, by their entry in `awaited`. */
+  private readonly waits = new Map<() => void, GiveUp | void>();
   private closing?: Promise<void>;
   private isWaitLogged = false;
 
@@ -35,16 +46,17 @@ export class Session {
   }
 
   acquire(wish: Wish, signal?: AbortSignal): Promise<Lease> {
-    return this.call((done) => this.core.acquire(wish, done), signal);
+    return this.call((done) => this.core.acquire(wish, done), signal, true);
   }
 
   adopt(former: Held, claim: Claim, terms: Terms, signal?: AbortSignal): Promise<Lease> {
-    return this.call((done) => this.core.adopt(former, claim, terms, done), signal);
+    return this.call((done) => this.core.adopt(former, claim, terms, done), signal, true);
   }
 
   /** An endless read has no timeout, so it outlasts any outage. */
   read<T>(route: string, body: Body, signal?: AbortSignal, isEndless = false): Promise<T> {
-    return this.call((done) => this.core.read(route, body, done, isEndless), signal);
+    const isWait = isEndless || route === "events";
+    return this.call((done) => this.core.read(route, body, done, isEndless), signal, isWait);
   }
 
   revoke(key: string, reason: string): Promise<unknown> {
@@ -104,21 +116,58 @@ export class Session {
     return [...new Set(leases.map(({ key }) => key))].sort();
   }
 
+  now(): number {
+    return this.driver.now();
+  }
+
+  /** Calls the observer whenever a lock may have been extended or released, until it is removed. */
+  observe(observer: () => void): () => void {
+    this.driver.observers.add(observer);
+    return () => this.driver.observers.delete(observer);
+  }
+
+  /** No lock is held, and no release, detachment or write awaits its answer. */
+  get isSettled(): boolean {
+    const { calls, leases } = this.core;
+    if (this.driver.failure || this.driver.isStopped) return true;
+    return leases.byToken.size === 0
+      && [...calls.open].every(({ request }) => request.effect === "none");
+  }
+
+  /** Ends all waits and each `lead`, and refuses new ones. Locks are not affected. */
+  beginDrain(): void {
+    this.isDraining = true;
+    this.ender.abort(errorOf(DRAINING));
+    for (const giveUp of this.waits.values()) this.driver.run(() => giveUp?.(DRAINING));
+  }
+
+  /** Releases a grant that a drain has overtaken on its way to the application. */
+  async refuse(lease: Lease): Promise<never> {
+    await this.release(lease);
+    throw errorOf(DRAINING);
+  }
+
   close(): Promise<void> {
     const keys = this.isWaitLogged ? [] : this.heldKeys();
     this.isWaitLogged = true;
     if (keys.length > 0) warn(`close() waits for the release of ${nameLocks(keys)}`);
+    return this.closeQuietly();
+  }
+
+  closeQuietly(): Promise<void> {
+    this.ender.abort(errorOf(CLOSED));
     this.driver.run(() => this.core.close());
     return this.closing ??= this.driver.stop();
   }
 
   private call<T>(
-    start: (done: Done<Lease | Report>) => GiveUp | void, signal?: AbortSignal,
+    start: (done: Done<Lease | Report>) => GiveUp | void, signal?: AbortSignal, isWait = false,
   ): Promise<T> {
     const { driver } = this;
     return new Promise((resolve, reject) => {
       if (signal?.aborted) throw errorOf(CANCELLED);
       if (driver.failure) throw this.failureError();
+      if (this.isDraining && isWait) throw errorOf(DRAINING);
       const unsubscribe = signal && onAbort(signal, () => driver.run(() => giveUp?.(CANCELLED)));
       const fail = (): void => {
         unsubscribe?.();
@@ -130,12 +179,14 @@ export class Session {
         if (result instanceof Lease || result.outcome === "ok") resolve(result as T);
         else reject(errorOf(result));
         this.awaited.delete(fail);
+        this.waits.delete(fail);
       };
       this.awaited.add(fail);
       const giveUp = driver.run(() => {
         driver.calls++;
         return start(done);
       });
+      if (isWait && this.awaited.has(fail)) this.waits.set(fail, giveUp);
     });
   }
 

@@ -13,12 +13,14 @@ export class Driver {
   calls = 0;
   /** An exception may have left the core halfway through a change, so it is not run again. */
   failure?: { cause: unknown };
+  isStopped = false;
   readonly now = suspendAwareClock();
+  /** Called after each response, each step and the end. They must not run the application. */
+  readonly observers = new Set<() => void>();
   private readonly connections = new Map<Link, Connection>();
   private timer?: NodeJS.Timeout;
   private isScheduled = false;
   private isPrepared = false;
-  private isStopped = false;
   /** Until then, releases and cancellations keep the process alive. */
   private lingerUntil = 0;
   private onIdle?: () => void;
@@ -56,6 +58,7 @@ export class Driver {
     this.isStopped = true;
     clearTimeout(this.timer);
     for (const connection of this.connections.values()) connection.close();
+    for (const observer of this.observers) observer();
   }
 
   private step(): void {
@@ -66,6 +69,7 @@ export class Driver {
     } catch (cause) {
       this.failure ??= { cause };
     }
+    for (const observer of this.observers) observer();
     if (!this.failure) return;
     this.onFailure();
     this.onIdle?.();
@@ -121,6 +125,7 @@ export class Driver {
       reply: (id, reply) => this.run(() => {
         this.outage.onReply(timers.now, reply);
         chooser.reply(link, id, reply);
+        for (const observer of this.observers) observer();
       }),
     });
     this.connections.set(link, connection);

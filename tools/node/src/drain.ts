@@ -1,0 +1,35 @@
+import { nameLocks, warn } from "./log.js";
+import type { Session } from "./session.js";
+import { clearTimeout, setImmediate, setTimeout } from "./transport/clock.js";
+
+/** Lets holders finish, and closes the session. Returns the keys that were held at the timeout. */
+export async function drain(session: Session, timeoutMs: number): Promise<string[]> {
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise((resolve) => { timer = setTimeout(resolve, timeoutMs); });
+  session.beginDrain();
+  await Promise.race([closeAfterHolders(session), timeout]);
+  clearTimeout(timer);
+  const keys = session.heldKeys();
+  void session.closeQuietly();
+  if (keys.length > 0) {
+    warn(`drain() timed out after ${timeoutMs} ms and closed the client; `
+      + `still held until their release or the end of their validity: ${nameLocks(keys)}`);
+  }
+  // Warnings are printed in a later tick, and the caller is likely to exit next.
+  await new Promise((resolve) => setImmediate(resolve));
+  return keys;
+}
+
+async function closeAfterHolders(session: Session): Promise<void> {
+  await Promise.allSettled(session.candidates);
+  await new Promise<void>((resolve) => {
+    const check = (): void => {
+      if (!session.isSettled) return;
+      unobserve();
+      resolve();
+    };
+    const unobserve = session.observe(check);
+    check();
+  });
+  await session.closeQuietly();
+}
