@@ -1,12 +1,27 @@
 import { once } from "node:events";
 import { writeSync } from "node:fs";
+import { runInThisContext } from "node:vm";
 import { isMainThread, Worker } from "node:worker_threads";
 import { CachalotError } from "./errors.js";
 import { warn } from "./log.js";
 import { timeOfDay } from "./transport/clock.js";
 
-// EX_SOFTWARE of sysexits.h.
-const EXIT_CODE = 70;
+// Ends the process from its main thread with code 70 (EX_SOFTWARE), and runs no exit listener.
+//
+// Node's own exit ends the watchdog's thread, and then waits for open file and DNS requests, which
+// may be why the work hangs. execve waits for nothing. Where that is missing, as before Node.js
+// 22.15, SIGKILL takes the place of the exit if such a request is open.
+const EXIT = `
+try {
+  if (process.execve && process.getBuiltinModule("fs").existsSync("/bin/sh")) {
+    process.execve("/bin/sh", ["sh", "-c", "exit 70"], {});
+  }
+} catch {}
+if (/FSReq|CloseReq|InfoReq/.test(process.getActiveResourcesInfo?.())) {
+  process.kill(process.pid, "SIGKILL");
+}
+process.reallyExit(70);
+`;
 
 // The thread's program is a string, so that a bundler neither drops nor rewrites it.
 //
@@ -50,14 +65,14 @@ function end({ line, marginMs }) {
   const sleep = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, marginMs / 4);
   alarms.clear();
   try {
-    const text = JSON.stringify(line + " with code ${EXIT_CODE}; its event loop was blocked");
-    const expression = "process._rawDebug('%s', " + text + "); process.reallyExit(${EXIT_CODE})";
+    const text = JSON.stringify(line + "; its event loop is blocked");
+    const expression = "process._rawDebug('%s', " + text + ");" + ${JSON.stringify(EXIT)};
     inspector.connectToMainThread();
     inspector.post("Runtime.evaluate", { expression });
   } catch {}
   sleep();
   // Another thread writes, because a full pipe would block this one.
-  write(2, line + " by SIGKILL; its main thread is blocked\\n", () => {});
+  write(2, line + "; its main thread does not respond\\n", () => {});
   sleep();
   process.kill(process.pid, "SIGKILL");
 }
@@ -109,15 +124,14 @@ export class Watchdog {
 
   /** Exits at once, without exit hooks. If the log blocks, the thread still ends the process. */
   exit(why: string): void {
-    // In a worker, process.exit would end only that worker and the watchdog's thread.
+    // In a worker, an exit would end only that worker and the watchdog's thread.
     if (!isMainThread) return;
     try {
-      writeSync(2, `${say(why)} with code ${EXIT_CODE}\n`);
+      writeSync(2, `${say(why)}\n`);
     } catch {
       // A full or closed standard error must not prevent the exit.
     }
-    process.removeAllListeners("exit");
-    process.exit(EXIT_CODE);
+    runInThisContext(EXIT);
   }
 
   close(): void {
