@@ -1,6 +1,6 @@
 load("//tests:stages.bzl", "ALONE", "SECOND_STAGE")
 
-# TypeScript and ESLint come from the npm registry.
+# TypeScript, ESLint and esbuild come from the npm registry.
 sh_test(
     name = "node_test",
     size = "large",
@@ -10,6 +10,7 @@ sh_test(
         "//tests/conformance/adapters/cpp:adapter",
         "//tests/e2e/clients:node/counter.ts",
         "//tools/docs:node.md",
+        "//tools/examples/service:sources",
         "//tools/node",
     ],
     env = {"CACHALOT_PROGRAM": "tools/cachalot"},

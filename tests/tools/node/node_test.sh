@@ -57,6 +57,7 @@ cp -rL tools/node "$work/package"
 rm -rf "$work/package/node_modules" "$work/package/dist"
 cp -rL tests/tools/node "$work/package/tests"
 cp -L tests/e2e/clients/node/*.ts "$work/package/tests"
+cp -L tools/examples/service/service.mjs "$work/package/tests"
 cp -rL tests/tools/node "$work/project"
 mkdir "$work/linked"
 cd "$work/linked"
@@ -101,6 +102,15 @@ CACHALOT_AGENT=$sockets/agent.sock timeout 120 node with_lock_test.mjs
 
 echo "== failures"
 CACHALOT_AGENT=$sockets/agent.sock timeout 120 node failure_test.mjs
+
+for name in log drain lead overrun; do
+  echo "== $name"
+  CACHALOT_AGENT=$sockets/agent.sock timeout 180 node "${name}_test.mjs"
+done
+
+echo "== bundles"
+npm install --silent --ignore-scripts --prefix "$work/bundler" esbuild@0.24.0
+ESBUILD=$work/bundler/node_modules/.bin/esbuild timeout 120 node bundle_test.mjs
 
 echo "== connect"
 CACHALOT_PROGRAM=$program timeout 120 node connect_test.mjs

@@ -91,3 +91,15 @@ test("close does not prolong the maximum hold of a callback", () => {
   client.run(1010);
   assert.equal(client.count("release"), 1);
 });
+
+test("a maximum hold gives a tenth of the last confirmation as notice, or a second", () => {
+  for (const [ttlMs, holdAtMostMs, noticeMs] of [[8000, 21_000, 700], [600_000, 700_000, 1000]]) {
+    const client = new VirtualClient();
+    const notices = [];
+    client.core.leases.onLoss = ({ deadline }) => notices.push(deadline - client.core.timers.now);
+    client.acquire("key", { ttlMs, holdAtMostMs });
+    client.run(holdAtMostMs + 1000);
+    assert.equal(notices.length, 1);
+    assert.ok(Math.abs(notices[0] - noticeMs) < 50, `${notices[0]} ms`);
+  }
+});

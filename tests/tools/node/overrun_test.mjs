@@ -1,0 +1,134 @@
+// lead ends the process of work that overruns. Needs an agent in $CACHALOT_AGENT.
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import process from "node:process";
+import { test } from "node:test";
+import { runScript } from "./support.mjs";
+
+const WHY = /the work for "election\/\w+" has not returned.*ends the process/;
+const AS_PID_1 = ["unshare", "--map-root-user", "--pid", "--kill-child"];
+const LACKS_NAMESPACES = spawnSync(AS_PID_1[0], [...AS_PID_1.slice(1), "true"]).status !== 0;
+
+// The lease gives a margin of a second, so that the exit precedes SIGKILL on a loaded machine too.
+const leader = (name, work, ttlMs = 10_000) => `import { execSync } from "node:child_process";
+  import { writeSync } from "node:fs";
+  process.on("exit", () => writeSync(1, "exit hook"));
+  const client = connect();
+  await client.lead("${name}", { ttlMs: ${ttlMs} }, async (leadership, stop) => { ${work} });`;
+
+async function expectEnd(script, ends, options) {
+  const { end, stdout, stderr } = await runScript(script, options);
+  assert.ok(ends.includes(end), `it ended with ${end}: ${stderr}`);
+  assert.equal(stdout, "");
+  return stderr;
+}
+
+const CASES = {
+  async "work that ignores a revocation has until the deadline, and exits with 70"() {
+    const { end, stdout, stderr } = await runScript(leader("revoked", `
+      await client.revoke("election/revoked", "enough");
+      setInterval(() => writeSync(1, leadership.remainingMs + "\\n"), 100);
+      await new Promise(() => {});`));
+    assert.equal(end, 70);
+    assert.match(stderr, WHY);
+    assert.match(stderr, /revoked: enough\), so lead/);
+    assert.match(stdout, /^(\d+\n)+$/);
+    assert.ok(Number(stdout.trim().split("\n").at(-1)) < 5000);
+  },
+
+  async "a synchronous loop exits with 70"() {
+    // It sleeps first, so that it keeps a core busy only briefly.
+    const work = `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8500); for (;;);`;
+    assert.match(await expectEnd(leader("loop", work), [70]), WHY);
+  },
+
+  async "execSync is ended by SIGKILL"() {
+    // The child ends with its input, which this process closes when the leader has ended.
+    const work = `execSync("cat", { stdio: [0, "ignore", "ignore"] });`;
+    assert.match(await expectEnd(leader("native", work), ["SIGKILL"]), WHY);
+  },
+
+  async "a file request that hangs does not keep the process alive"() {
+    const fifo = `${process.env.CACHALOT_AGENT}.fifo`;
+    execFileSync("mkfifo", [fifo]);
+    const read = `(await import("node:fs/promises")).readFile(${JSON.stringify(fifo)})`;
+    const works = {
+      awaits: `await client.revoke("election/awaits", "enough"); await ${read};`,
+      blocks: `${read}; Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);`,
+    };
+    await Promise.all(Object.entries(works).map(([name, work]) =>
+      expectEnd(leader(name, work, 3000), [70, "SIGKILL"])));
+  },
+
+  async "a log that blocks does not keep the process alive"() {
+    const prefix = ["bash", "-c", 'exec "$@" 2> >(exec tail --pid=$$ -f /dev/null)', "bash"];
+    const work = `execSync("timeout 1 cat /dev/zero >&2 || true", { stdio: [0, "ignore", 2] });
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);`;
+    await expectEnd(leader("full", work, 3000), ["SIGKILL"], { prefix });
+  },
+
+  async "lead in a worker thread ends the whole process"() {
+    const work = `const { Cluster } = require("cachalot/testing");
+      const cluster = new Cluster();
+      cluster.lead("worker", { ttlMs: 10_000 }, () => new Promise(() => {
+        cluster.lose("election/worker");
+      }));`;
+    assert.match(await expectEnd(`import { Worker } from "node:worker_threads";
+      new Worker(${JSON.stringify(work)}, { eval: true, execArgv: [] });
+      setInterval(() => {}, 1000);`, [70]), WHY);
+  },
+
+  async "a renewal and the work's return disarm the watchdog"() {
+    assert.deepEqual(await runScript(`import { setTimeout } from "node:timers/promises";
+      const client = connect();
+      const other = client.lead("other", {}, (_, stop) => setTimeout(60_000, 0, { signal: stop }));
+      await client.lead("renewed", { ttlMs: 3000 }, () => setTimeout(3500));
+      await setTimeout(3500);
+      await Promise.all([client.drain(25_000), other]);`), { end: 0, stdout: "", stderr: "" });
+  },
+
+  async "with onOverrun, a blocked event loop does not end the process"() {
+    const { end, stdout } = await runScript(`const shutdown = new AbortController();
+      const onOverrun = (message) => (console.log(message), shutdown.abort());
+      await new Cluster().lead("name", { ttlMs: 1000, onOverrun, signal: shutdown.signal }, () => {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1500);
+      });`);
+    assert.equal(end, 0);
+    assert.match(stdout, /^the work for "election\/name" has not returned.*\n$/);
+  },
+
+  async "process.exit ends the process while the work is stuck"() {
+    const work = "setImmediate(() => process.exit(3)); await new Promise(() => {});";
+    assert.deepEqual(await runScript(leader("exit", work)),
+      { end: 3, stdout: "exit hook", stderr: "" });
+  },
+
+  async "lead refuses to run without its thread, unless it has onOverrun"(t) {
+    const flag = ["--permission", "--experimental-permission"]
+      .find((each) => process.allowedNodeEnvironmentFlags.has(each));
+    if (!flag) return t.skip("this Node.js cannot forbid threads");
+    const { stdout } = await runScript(`const cluster = new Cluster();
+      await cluster.lead("name", {}, () => console.log("unguarded"))
+        .catch(({ code, message }) => console.log(code, message));
+      await cluster.lead("name", { onOverrun() {} }, () => console.log("led"));`,
+    { flags: [flag, "--allow-fs-read=*"] });
+    assert.match(stdout, /^configuration .*allow worker threads, or pass onOverrun\nled\n$/);
+  },
+
+  async "PID 1 exits with 70 in a loop, and right after a native call"(t) {
+    if (LACKS_NAMESPACES) return t.skip("unshare cannot make a PID namespace");
+    const works = {
+      waits: "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);",
+      runs: 'execSync("sleep 5"); writeSync(1, "went on");',
+    };
+    await Promise.all(Object.entries(works).map(async ([name, work]) => {
+      const script = leader(name, `if (process.pid !== 1) process.exit(1); ${work}`, 3000);
+      assert.match(await expectEnd(script, [70], { prefix: AS_PID_1 }), WHY);
+    }));
+  },
+};
+
+// Side by side, because each case mostly waits for its lease to end.
+test("overrun", { concurrency: 5, timeout: 110_000 }, async (t) => {
+  await Promise.all(Object.entries(CASES).map(([name, body]) => t.test(name, body)));
+});
