@@ -23,7 +23,9 @@ MYPY += ["--follow-imports=silent", "--explicit-package-bases", "--cache-dir=/de
 SHELLCHECK = ["shellcheck"]
 GO_MODULES = ("tools/go/", "tools/benchmark/load/", "tests/tools/go/")
 GO_SERVICE = "tools/examples/service/service.go"
-JAVA_FOLDERS = ("tools/java/", "tools/benchmark/load/", "tests/tools/java/", "tools/examples/service/")
+JAVA_FOLDERS = (
+    "tools/java/", "tools/benchmark/load/", "tools/examples/service/", "tests/tools/java/"
+)
 NODE_PACKAGES = ("tools/node/src/", "tests/e2e/clients/node/")
 
 
