@@ -106,7 +106,7 @@ class _Decoy(BaseException):
 
 
 def _raise_in(thread: int, error: Optional[Type[BaseException]]) -> None:
-    send, caller = ctypes.pythonapi.PyThreadState_SetAsyncExc, threading.get_ident()
+    send, caller = ctypes.pythonapi["PyThreadState_SetAsyncExc"], threading.get_ident()
     send(ctypes.c_ulong(thread), ctypes.py_object(error) if error else None)
     if sys.version_info[:2] == (3, 11):
         # That call sets a flag of the interpreter, which only an exception's arrival clears. Until
