@@ -38,6 +38,7 @@ from cachalot._election import AsyncElection, Election, Leader
 from cachalot._errors import (
     AlreadyHeld,
     Cancelled,
+    Closed,
     Deadlock,
     Error,
     LockLost,
@@ -54,6 +55,7 @@ __all__ = [
     "AsyncElection",
     "Cancelled",
     "Client",
+    "Closed",
     "Deadlock",
     "Election",
     "Error",
@@ -243,7 +245,7 @@ class Member(Locker):
     def _open(self) -> _library.MemberHandle:
         handle = self._life.handle
         if handle is None:
-            raise Error("this member is closed")
+            raise Closed("this member is closed")
         return handle
 
     def _with_warnings(self, error: Error) -> Error:

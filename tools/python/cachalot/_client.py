@@ -19,6 +19,7 @@ from cachalot._grant import ClientAttempt, result, result_async
 from cachalot._locker import Decorator, Key, Locker, takes_a_key_and_the_rest_of, takes_all_of
 from cachalot._results import Event, Holder, LockState, MemberInfo
 from cachalot._ticket import Ticket
+from cachalot._wire import CLOSED
 
 T = TypeVar("T")
 AgentNames = Union[None, Address, Path, Iterable[Union[Address, Path]]]
@@ -258,7 +259,7 @@ class Client(Locker):
 
     def _driver(self) -> Driver:
         if self._is_closed:
-            raise Error("this client is closed")
+            raise CLOSED.error()
         pid = os.getpid()
         if pid not in self._drivers:
             _driver.forget_inherited()

@@ -39,7 +39,7 @@ CLOSE_PATIENCE = 3.0
 _POLLIN, _POLLOUT = 1, 4
 
 FAILED = Reply.failure(
-    "closed",
+    "failed",
     "the client's thread has failed, and the logger 'cachalot' has the cause; connect again",
     is_unknown=True,
 )

@@ -30,5 +30,13 @@ class Unavailable(Error):
     """No agent, or no leader of the cluster, was reached in time."""
 
 
+class Closed(Error):
+    """The client or member is closed, or the client is draining. A retry needs a new one."""
+
+
+class ClosedInDoubt(Closed, OutcomeUnknown):
+    """A close has ended a call that may have taken effect."""
+
+
 class LockLost(Error):
     """This process does not hold the lock any more; another may."""

@@ -16,6 +16,7 @@ _ERRORS: dict[str, type[_errors.Error]] = {
     "not-held": _errors.LockLost,
     "deadlock": _errors.Deadlock,
     "cancelled": _errors.Cancelled,
+    "closed": _errors.Closed,
 }
 
 
@@ -89,6 +90,8 @@ class Reply(NamedTuple):
         return text
 
     def error(self) -> _errors.Error:
+        if self.is_unknown and self.outcome == "closed":
+            return _errors.ClosedInDoubt(self.text)
         if self.is_unknown:
             return _errors.OutcomeUnknown(self.text)
         if self.is_transient and self.outcome not in ("untrusted", "closed", "cancelled"):
