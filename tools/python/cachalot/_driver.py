@@ -73,6 +73,9 @@ class Driver:
 
     def __init__(self, agents: list[Agent], timeout: float) -> None:
         self.pid = os.getpid()
+        # Within the 64 bytes of an owner.
+        host = os.fsencode(_unpatched.socket.gethostname())[:53]
+        self.default_owner = b"%s:%d" % (host, self.pid)
         self.clock = Clock()
         self.holder = Holder([each.name for each in agents], timeout, os.urandom(16).hex())
         self.holder.chooser.recount = lambda agent: agents[agent].recount()

@@ -57,7 +57,8 @@ class _Candidate:
             raise Error(f"the name of an election must have 1 to {_NAME_BYTES_MAX} bytes")
         self.key = f"election/{name}"
         self._cluster = cluster
-        self._label = label or None
+        # An empty owner is not replaced by the default one, so observers see the member's name.
+        self._label = label or ""
         self._ttl = ttl
 
     def _client(self) -> _Reader:

@@ -45,13 +45,15 @@ async def result_async(driver: Driver, future: Future) -> Json:
     return _body_of(reply)
 
 
-def _to_claim(request: Request) -> Json:
+def _to_claim(request: Request, default_owner: bytes) -> Json:
     def demand(key: _arguments.Text, mode: Optional[bytes]) -> Json:
         mode = (mode or b"exclusive").lower()
         fields = text_field("key", _arguments.to_key(key))
         return fields if mode == b"exclusive" else fields | {"mode": mode.decode("latin-1")}
 
-    claim = demand(request.keys[0], request.mode) | text_field("owner", request.owner)
+    # An owner is exempt from its own delay, which a caller must ask for by naming one.
+    owner = default_owner if request.owner is None and not request.delay_ms else request.owner
+    claim = demand(request.keys[0], request.mode) | text_field("owner", owner or None)
     if request.permits:
         claim["permits"] = request.permits
     if request.takes not in (0, 1):
@@ -146,7 +148,7 @@ class ClientAttempt(Attempt):
             raise Error(f"the ttl is {self._terms.ttl} s; it must be from 100ms to 24h")
         if self._terms.hold_at_least > _TTL_MAX:
             raise Error("hold_at_least must be at most 24h")
-        self._claim = _to_claim(request)
+        self._claim = _to_claim(request, driver.default_owner)
         self._driver = driver
         self._watch = watch
         self._owner: Optional[_Owner] = None

@@ -98,7 +98,8 @@ class Locker:
         ttl: how long the lock outlives a process that hangs or is cut off.
         wait: at most so long; None: for as long as it takes; 0: not at all, and
             AlreadyHeld is raised if another holds it.
-        owner: a label that others see.
+        owner: a label that others see. A Client's default is HOST:PID, or none
+            with `delay`.
         renew: whether the lock is kept until it is released.
         raise_on_loss: in a `with`, LockLost is raised in the middle of the
             block when the lock is lost: at the next step of Python code, not
