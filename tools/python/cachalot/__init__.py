@@ -48,6 +48,7 @@ from cachalot._errors import (
 )
 from cachalot._locker import Locker, current_lock
 from cachalot._results import Event, Holder, LockState, MemberInfo, Waiter
+from cachalot._signal import Signal
 
 __all__ = [
     "AlreadyHeld",
@@ -69,6 +70,7 @@ __all__ = [
     "MemberInfo",
     "NotGrantedInTime",
     "OutcomeUnknown",
+    "Signal",
     "Unavailable",
     "Waiter",
     "connect",
@@ -226,6 +228,8 @@ class Member(Locker):
     def _attempt(self, request: Request, watch: Optional[_watch.Watch]) -> Attempt:
         if request.hold_ms:
             raise Error("hold_at_least needs cachalot.connect(); a member's locks end with it")
+        if request.on_loss is not None:
+            raise Error("on_loss needs cachalot.connect(); with a member, check `remaining`")
         return _native.MemberAttempt(self, request, watch)
 
     def _end(self, *, gives_up_place: bool) -> None:
@@ -366,13 +370,15 @@ class Lock:
             return None
         reason = self._loss_reason()
         self._handle.end_use()
+        is_logged = self._handle.await_loss_log()
         if self._watch is None or isinstance(error, GeneratorExit):
-            _library.logger.warning(
-                "the lock %r was lost before its block ended (%s); another client "
-                "may have held it meanwhile",
-                self.key,
-                reason,
-            )
+            if not is_logged:
+                _library.logger.warning(
+                    "the lock %r was lost before its block ended (%s); another client "
+                    "may have held it meanwhile",
+                    self.key,
+                    reason,
+                )
             return None
         if isinstance(error, LockLost) and not error.args:
             error.args = (reason,)
@@ -401,6 +407,12 @@ class Lock:
     def remaining(self) -> float:
         """For how much longer nobody else can hold the lock. 0: it is lost."""
         return self._handle.remaining()
+
+    @property
+    def lost(self) -> Signal:
+        """An event that is set when the lock is lost or its client is closed, but not by a
+        release. Use `held.lost.wait(timeout)`, or `await held.lost`. Only for a Client."""
+        return self._handle.lost()
 
     def value(self, key: Optional[Text] = None) -> bytes:
         """The value that the lock, or one of `also`, had when it was granted, or the last

@@ -11,11 +11,12 @@ from typing import (
 )
 
 import cachalot
-from cachalot import _arguments, _unpatched, _watch
+from cachalot import _arguments, _losses, _unpatched, _watch
 from cachalot._arguments import Duration, Text
 from cachalot._errors import Cancelled, Deadlock, Error
 from cachalot._future import is_plain_event
 from cachalot._library import logger
+from cachalot._signal import Signal
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
 
@@ -33,6 +34,13 @@ PAUSE_MAX = 0.02
 def check_cancel(cancel: Optional[threading.Event]) -> None:
     if cancel is not None and cancel.is_set():
         raise Cancelled("cancelled by the caller")
+
+
+def check_callback(name: str, callback: object) -> None:
+    import inspect  # Slow to import.
+
+    if not callable(callback) or inspect.iscoroutinefunction(callback):
+        raise TypeError(f"{name} is called in a thread, so it must be a plain function")
 
 
 def poll_interval_ms(cancel: Optional[threading.Event], *, is_thread: bool = True) -> int:
@@ -94,6 +102,7 @@ class Request:
         cache: bool = False,
         hold_at_least: Duration = 0,
         hold_at_most: Optional[Duration] = None,
+        on_loss: Optional[Callable[[cachalot.Lock], object]] = None,
     ) -> None:
         self.also = _arguments.to_modes(also)
         self.keys = [key, *self.also]
@@ -116,6 +125,9 @@ class Request:
         self.ticket: Optional[Ticket] = None
         if self.hold_at_most != NEVER:
             self._check_maximum_hold()
+        self.on_loss = on_loss
+        if on_loss is not None:
+            check_callback("on_loss", on_loss)
 
     def _check_maximum_hold(self) -> None:
         if not self.renew:
@@ -174,6 +186,13 @@ class Grant(abc.ABC):
     @abc.abstractmethod
     def leave_block(self) -> None:
         ...
+
+    def lost(self) -> Signal:
+        raise Error("`lost` needs cachalot.connect(); with a member, check `remaining`")
+
+    def await_loss_log(self) -> bool:
+        """Waits briefly until the loss is in the log. False: the caller has to log it."""
+        return False
 
     def detach(self, ttl_ms: int) -> str:
         raise Error("detach() needs cachalot.connect(); a member's locks end with it")
@@ -292,7 +311,10 @@ class Call:
         grant = self._attempt.poll(timeout_ms)
         if grant is None:
             return None
-        return cachalot.Lock(self._cluster, self._request.keys, grant, self._watch)
+        held = cachalot.Lock(self._cluster, self._request.keys, grant, self._watch)
+        if self._request.on_loss is not None:
+            _losses.call_at_loss(held, self._request.on_loss)
+        return held
 
 
 class Acquisition(Coroutine[Any, Any, "cachalot.Lock"]):

@@ -6,7 +6,9 @@ import contextlib
 import os
 import re
 import threading
-from typing import Any, AsyncIterator, Iterable, Iterator, NamedTuple, Optional, TypeVar, Union
+from typing import (
+    Any, AsyncIterator, Callable, Iterable, Iterator, NamedTuple, Optional, TypeVar, Union,
+)
 
 import cachalot
 from cachalot import _arguments, _driver, _queries, _transport, _watch
@@ -22,6 +24,7 @@ from cachalot._ticket import Ticket
 from cachalot._wire import CLOSED
 
 T = TypeVar("T")
+OnLoss = Callable[["cachalot.Lock"], object]
 AgentNames = Union[None, Address, Path, Iterable[Union[Address, Path]]]
 
 _SCHEME = r"(?ai)[a-z][a-z0-9+.-]*://"
@@ -133,12 +136,13 @@ def _to_file(file: Optional[Path], variable: str) -> str:
 
 
 def _to_adoption(
-    ticket: str, ttl: Duration, renew: bool, raise_on_loss: bool, hold_at_most: Optional[Duration]
+    ticket: str, ttl: Duration, renew: bool, raise_on_loss: bool, hold_at_most: Optional[Duration],
+    on_loss: Optional[OnLoss],
 ) -> Request:
     parsed = Ticket(ticket)
     request = Request(
         parsed.keys[0], ttl, wait=0, renew=renew, raise_on_loss=raise_on_loss,
-        hold_at_most=hold_at_most,
+        hold_at_most=hold_at_most, on_loss=on_loss,
     )
     request.keys, request.ticket = list(parsed.keys), parsed
     return request
@@ -188,11 +192,11 @@ class Client(Locker):
 
     def adopt(
         self, ticket: str, ttl: Duration = 30, *, renew: bool = True, raise_on_loss: bool = False,
-        hold_at_most: Optional[Duration] = None,
+        hold_at_most: Optional[Duration] = None, on_loss: Optional[OnLoss] = None,
     ) -> cachalot.Lock:
         """Takes over the lock for which Lock.detach() returned `ticket`, ahead of all waiters and
         under a new token. A ticket works once. Raises LockLost or AlreadyHeld otherwise."""
-        request = _to_adoption(ticket, ttl, renew, raise_on_loss, hold_at_most)
+        request = _to_adoption(ticket, ttl, renew, raise_on_loss, hold_at_most, on_loss)
         return Call(self, request).wait()
 
     def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> Election:
@@ -332,9 +336,9 @@ class AsyncClient:
 
     def adopt(
         self, ticket: str, ttl: Duration = 30, *, renew: bool = True, raise_on_loss: bool = False,
-        hold_at_most: Optional[Duration] = None,
+        hold_at_most: Optional[Duration] = None, on_loss: Optional[OnLoss] = None,
     ) -> Acquisition:
-        request = _to_adoption(ticket, ttl, renew, raise_on_loss, hold_at_most)
+        request = _to_adoption(ticket, ttl, renew, raise_on_loss, hold_at_most, on_loss)
         return Acquisition(Call(self._client, request))
 
     def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> AsyncElection:

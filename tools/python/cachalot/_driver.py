@@ -15,7 +15,7 @@ import threading
 import weakref
 from typing import Any, Callable, Optional, Union
 
-from cachalot import _futex, _loan, _process, _unpatched
+from cachalot import _futex, _loan, _losses, _process, _unpatched
 from cachalot._chooser import Link, Peer
 from cachalot._clock import Clock
 from cachalot._connection import (
@@ -28,6 +28,7 @@ from cachalot._lease import Lease
 from cachalot._library import logger
 from cachalot._old_agent import OldAgent
 from cachalot._outage import Outages
+from cachalot._signal import Signal
 from cachalot._transport import Agent, Dial
 from cachalot._watch import Watch
 from cachalot._wire import CANCELLED, CLOSED, OK, Reply
@@ -84,6 +85,9 @@ class Driver:
         self.blocks: dict[Lease, int] = {}
         # Of the blocks that a loss interrupts.
         self.watches: dict[Lease, Watch] = {}
+        # Of the locks whose holders have asked for `lost`.
+        self.signals: set[weakref.ref[Signal]] = set()
+        self.losses = _losses.LossLog()
         # Set when the thread has ended: the answer to whatever is posted later.
         self.end: Optional[Reply] = None
         self.loan: Optional[_loan.Loan] = None
@@ -174,6 +178,9 @@ class Driver:
         if self._is_running and self.end is None and not is_in_use and not self.is_inherited:
             self.blocks.clear()
             self.close().wait(min(self.holder.timeout, CLOSE_PATIENCE))
+        if not self.losses.is_idle and not self.is_inherited:
+            self.losses.flush(logged := Future())
+            logged.wait(_losses.LOG_PATIENCE)
 
     def close_descriptors(self) -> None:
         for wire in list(self._wires.values()):
@@ -233,17 +240,23 @@ class Driver:
                     must_pause = True
 
     def _announce_failure(self, error: BaseException) -> None:
-        """Can be repeated. It does not use the Holder, which may be halfway through a change."""
+        """Can be repeated. It only reads the Holder, which may be halfway through a change."""
         for lease, watch in self.watches.copy().items():
             watch.on_loss()
             self.watches.pop(lease, None)
+        for reference in self.signals.copy():
+            if (lost := reference()) is not None:
+                lost.is_set()
         self._finish(FAILED)
         # This ends the waits. The locks may still be in use, so the lifeline stays open, and so
         # do the connections to an agent of 0.9.1, which would free them at once.
         for wire in self._wires.values():
             if isinstance(wire, Stream):
                 wire.connections[0].shut_down()
-        logger.error("the client's thread has failed, so its locks are lost", exc_info=error)
+        keys = _losses.name_all(map(_losses.key_of, self.holder.leases.granted())) or "none"
+        logger.error(
+            "the client's thread has failed, so its locks are lost: %s", keys, exc_info=error
+        )
 
     def _turn(self) -> None:
         holder = self.holder

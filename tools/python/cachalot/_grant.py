@@ -8,7 +8,7 @@ import threading
 import weakref
 from typing import Callable, Iterator, Optional
 
-from cachalot import _arguments, _loan, _watch
+from cachalot import _arguments, _loan, _losses, _watch
 from cachalot._acquisition import Acquisition, Begun, to_acquire
 from cachalot._call import Attempt, Grant, Request, check_cancel, poll_interval_ms
 from cachalot._calls import Copy
@@ -16,8 +16,9 @@ from cachalot._chooser import Handler
 from cachalot._driver import FAILED, Driver
 from cachalot._errors import Error, LockLost
 from cachalot._future import Future
-from cachalot._lease import EXPIRED, RELEASED, Lease, Terms, is_usable
+from cachalot._lease import CLOSING, EXPIRED, RELEASED, Lease, Terms, is_usable
 from cachalot._passing import Detachment
+from cachalot._signal import Signal
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
 from cachalot._wire import Json, Reply, read_bytes, text_field, to_duration
@@ -91,13 +92,25 @@ def _borrow(loan: _loan.Loan) -> bool:
 class _Job:
     """The part of a lock that the driver's thread keeps."""
 
-    def __init__(self, driver: Driver) -> None:
+    def __init__(self, driver: Driver, watch: Optional[_watch.Watch]) -> None:
         self.driver = driver
+        self.watch = watch
+        # Created when the holder first asks for it.
+        self.lost: Optional[Signal] = None
         self.granted = Future()
         self.acquisition: Optional[Acquisition] = None
         self.backstop: Optional[_Backstop] = None
         # In whose journal its acquire was written.
         self.loan: Optional[_loan.Loan] = None
+
+    def on_loss(self) -> None:
+        lease = None if self.acquisition is None else self.acquisition.lease
+        if lease is not None and lease.loss is not None and lease.loss != CLOSING:
+            self.driver.losses.add(lease, lease.loss)
+        if self.lost is not None:
+            self.lost.is_set()
+        if self.watch is not None:
+            self.watch.on_loss()
 
     def end(self) -> None:
         self.backstop = None
@@ -192,16 +205,15 @@ class ClientAttempt(Attempt):
         """Returns the lease if this thread got it by itself."""
         holder, claim, terms, request = self._driver.holder, self._claim, self._terms, self._request
         wait = None if request.wait_ms < 0 else request.wait_ms / 1000 or NEVER
-        on_loss = self._watch.on_loss if self._watch and not _watch.uses_gevent() else lambda: None
         former = None
         if (ticket := request.ticket) is not None:
             former = Lease(ticket.claim, terms, ticket.who, {"token": ticket.token, "portable": 1})
             claim = ticket.claim | {"holding": [ticket.token]}
-        job = _Job(self._driver)
+        job = _Job(self._driver, self._watch if self._watch and not _watch.uses_gevent() else None)
 
         def begin(begun: Optional[Begun] = None) -> None:
             job.acquisition = Acquisition(
-                holder.leases, claim, terms, wait, job.granted.set, on_loss, former, begun
+                holder.leases, claim, terms, wait, job.granted.set, job.on_loss, former, begun
             )
 
         self._owner = _Owner(job)
@@ -265,7 +277,7 @@ class ClientGrant(Grant):
             lease = self._lease
             left = lease.valid_until - self._driver.clock.read()
             if self._driver.is_inherited:
-                self._loss = "closed"
+                self._loss = CLOSING
             elif lease.loss is not None:
                 self._loss = lease.loss
             elif self._driver.end is FAILED:
@@ -280,6 +292,26 @@ class ClientGrant(Grant):
 
     def loss_reason(self) -> str:
         return self._loss or "none"
+
+    def lost(self) -> Signal:
+        job, signals = self._owner.job, self._driver.signals
+        if job.lost is None:
+            # The driver keeps the signal, and must not keep a lock that is dropped.
+            grant = weakref.ref(self)
+            new = Signal(lambda: (it := grant()) is not None and it._is_lost())
+            # In one step, because two threads may ask at once.
+            job.lost = vars(self).setdefault("_lost", new)
+            signals.add(weakref.ref(new, signals.discard))
+        assert job.lost is not None
+        return job.lost
+
+    def await_loss_log(self) -> bool:
+        if self._loss == CLOSING:
+            return False
+        logged = Future()
+        self._driver.post(functools.partial(self._driver.losses.flush, logged))
+        self._driver.wait(logged, _losses.LOG_PATIENCE)
+        return True
 
     def value(self, number: int) -> bytes:
         values = self._lease.values
@@ -355,6 +387,9 @@ class ClientGrant(Grant):
         with self._detaching(ttl_ms) as future:
             await result_async(self._driver, future)
             return Ticket.of(self._lease)
+
+    def _is_lost(self) -> bool:
+        return self.remaining() == 0 and self._loss != RELEASED
 
     def _require(self) -> None:
         if self.remaining() == 0:

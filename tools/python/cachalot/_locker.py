@@ -92,6 +92,7 @@ class Locker:
         cache: bool = False,
         hold_at_least: Duration = 0,
         hold_at_most: Optional[Duration] = None,
+        on_loss: Optional[Callable[[cachalot.Lock], object]] = None,
     ) -> cachalot.Lock:
         """Takes `key`, waiting for it in the order of arrival.
 
@@ -106,8 +107,7 @@ class Locker:
             while C code runs or waits. To tell it, the member waits for the
             interpreter's lock: not for programs in which one call keeps that
             for seconds. A task of asyncio is cancelled at its next `await`,
-            and the `with` turns that into LockLost. Without this option, the
-            loss is logged as a warning.
+            and the `with` turns that into LockLost.
         cancel: ends the wait when it is set.
         mode: "shared" lets others hold the lock who also say so: for those that
             only read what it protects.
@@ -128,6 +128,8 @@ class Locker:
             if it is released or this process ends. Only for a Client.
         hold_at_most: the lock expires so long after its grant, even if its holder
             hangs. Not below `ttl`. Only for a Client.
+        on_loss: is called with the Lock, once and in a thread of its own, when
+            Lock.lost is set. Only for a Client.
 
         Raises NotGrantedInTime, AlreadyHeld, Cancelled, Deadlock, Unavailable,
         OutcomeUnknown, or another Error.
@@ -136,7 +138,7 @@ class Locker:
             key, ttl, wait=wait, owner=owner, renew=renew, raise_on_loss=raise_on_loss,
             cancel=cancel, mode=mode, permits=permits, takes=takes, holding=holding,
             must_progress=must_progress, also=also, delay=delay, cache=cache,
-            hold_at_least=hold_at_least, hold_at_most=hold_at_most,
+            hold_at_least=hold_at_least, hold_at_most=hold_at_most, on_loss=on_loss,
         )
         return Call(self, request).wait()
 

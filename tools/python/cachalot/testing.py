@@ -14,7 +14,7 @@ import weakref
 from functools import partial
 from typing import Any, Optional
 
-from cachalot import AsyncClient, Client, Error, Member, _arguments, _watch
+from cachalot import AsyncClient, Client, Error, Member, _arguments, _losses, _watch
 from cachalot._arguments import Text
 from cachalot._call import Request
 from cachalot._chooser import Link, Peer
@@ -68,6 +68,8 @@ class _Grant(ClientGrant):
             agent.expire(lease.token)
 
         driver.post(expire)
+        self.lost().is_set()
+        _losses.log_loss(lease, reason)
 
 
 class _Attempt(ClientAttempt):
