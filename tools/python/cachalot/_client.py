@@ -14,6 +14,7 @@ import cachalot
 from cachalot import _arguments, _driver, _queries, _transport, _watch
 from cachalot._arguments import Address, Duration, Path, Text
 from cachalot._call import Acquisition, Call, Request
+from cachalot._drain import Drain
 from cachalot._driver import Driver
 from cachalot._election import AsyncElection, Election
 from cachalot._errors import Error, NotGrantedInTime, Unavailable
@@ -21,7 +22,7 @@ from cachalot._grant import ClientAttempt, result, result_async
 from cachalot._locker import Decorator, Key, Locker, takes_a_key_and_the_rest_of, takes_all_of
 from cachalot._results import Event, Holder, LockState, MemberInfo
 from cachalot._ticket import Ticket
-from cachalot._wire import CLOSED
+from cachalot._wire import CLOSED, DRAINING
 
 T = TypeVar("T")
 OnLoss = Callable[["cachalot.Lock"], object]
@@ -157,7 +158,7 @@ class Client(Locker):
 
     def __init__(self, agents: Settings) -> None:
         self._settings = agents
-        self._is_closed = False
+        self._is_closed = self._is_draining = False
         # By process id, since servers such as uWSGI fork without calling Python's hooks.
         self._drivers: dict[int, Driver] = {}
 
@@ -243,6 +244,17 @@ class Client(Locker):
 
         return events()
 
+    def drain(self, timeout: Duration) -> list[str]:
+        """Shuts the client down without disturbing its holders. New locks and waits raise Closed,
+        and each lead() ends. Held locks stay usable, and after their release the client is closed.
+
+        At the timeout it closes the client too, and returns the keys that are still held. Those
+        locks are kept until their release. It does not wait for a block of the calling thread,
+        such as one that a signal handler has interrupted, but returns its key.
+        """
+        drain = self._begin_drain(timeout)
+        return [] if drain is None else drain.wait()
+
     def close(self) -> None:
         """Ends all calls and releases all locks. A `with` block is told to stop, as by a loss, and
         keeps its lock until it ends; this call does not wait for that."""
@@ -258,16 +270,29 @@ class Client(Locker):
         driver = self._drivers.get(os.getpid())
         return driver if driver is not None and driver.end is None else None
 
+    def _begin_drain(self, timeout: Duration) -> Optional[Drain]:
+        seconds = _arguments.to_seconds(timeout)
+        if not seconds >= 0:
+            raise ValueError(f"{timeout} is not a time in seconds")
+        self._is_draining = True
+        if (driver := self._drivers.get(os.getpid())) is None:
+            self._is_closed = True
+            return None
+        return Drain(driver, seconds, self._begin_close)
+
     def _new_driver(self) -> Driver:
         return Driver(self._settings.make_agents(), self._settings.timeout)
 
     def _driver(self) -> Driver:
         if self._is_closed:
-            raise CLOSED.error()
+            raise (DRAINING if self._is_draining else CLOSED).error()
         pid = os.getpid()
         if pid not in self._drivers:
             _driver.forget_inherited()
             self._drivers.setdefault(pid, self._new_driver())
+            # A drain may have found no driver just before.
+            if self._is_draining:
+                raise DRAINING.error()
         if self._drivers[pid].end is _driver.FAILED:
             raise Error(_driver.FAILED.text)
         return self._drivers[pid]
@@ -373,6 +398,11 @@ class AsyncClient:
         while not feed.is_over:
             for event in await self._client._run_async(feed.read()):
                 yield event
+
+    async def drain(self, timeout: Duration) -> list[str]:
+        _watch.running_loop()
+        drain = self._client._begin_drain(timeout)
+        return [] if drain is None else await drain.wait_async()
 
     async def close(self) -> None:
         if (driver := self._client._begin_close()) is not None:

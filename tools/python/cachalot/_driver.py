@@ -88,6 +88,12 @@ class Driver:
         # Of the locks whose holders have asked for `lost`.
         self.signals: set[weakref.ref[Signal]] = set()
         self.losses = _losses.LossLog()
+        self.is_draining = False
+        # The acquires whose callers have no lock yet, and how a drain refuses each. Whoever pops
+        # an entry decides whether the caller gets its lock.
+        self.acquires: dict[object, Callable[[], None]] = {}
+        # The locks under which lead() runs its work, even if they are lost.
+        self.terms: set[Lease] = set()
         # Set when the thread has ended: the answer to whatever is posted later.
         self.end: Optional[Reply] = None
         self.loan: Optional[_loan.Loan] = None
@@ -157,20 +163,20 @@ class Driver:
             self._awaited.pop(future, None)
 
     def close(self) -> Future:
-        """Tells all holders, and releases the locks that are not in a block. The future ends
-        when that is done, and the thread with the last lock."""
+        """Tells all holders, and releases the locks that are not in a block, except after a drain.
+        The future ends when that is done, and the thread with the last lock."""
         future = Future()
-
-        def begin() -> None:
-            self.holder.close()
-            # A block that is entered from now on sees the loss.
-            for lease in self.holder.leases.granted():
-                if lease not in self.blocks:
-                    self.holder.leases.release(lease)
-            self._closings.append(future)
-
-        self.post(begin)
+        self.post(functools.partial(self.begin_close, future, keeps_all=self.is_draining))
         return future
+
+    def begin_close(self, future: Future, *, keeps_all: bool) -> None:
+        """close() for the driver's thread."""
+        self.holder.close()
+        # A block that is entered from now on sees the loss.
+        for lease in self.holder.leases.granted():
+            if lease not in self.blocks and not keeps_all:
+                self.holder.leases.release(lease)
+        self._closings.append(future)
 
     def end_at_exit(self) -> None:
         # A daemon thread works on until the process ends, so its lock must not pass on yet.

@@ -21,7 +21,7 @@ from cachalot._passing import Detachment
 from cachalot._signal import Signal
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
-from cachalot._wire import Json, Reply, read_bytes, text_field, to_duration
+from cachalot._wire import DRAINING, Json, Reply, read_bytes, text_field, to_duration
 
 _HEIR_BYTES_MAX = 64
 _TTL_MAX = 24 * 3600
@@ -114,6 +114,7 @@ class _Job:
 
     def end(self) -> None:
         self.backstop = None
+        self.driver.acquires.pop(self, None)
         acquisition, self.acquisition = self.acquisition, None
         if acquisition is not None:
             acquisition.abandon()
@@ -122,6 +123,10 @@ class _Job:
         if self.acquisition is not None:
             self.acquisition.withdraw()
         self.end()
+
+    def refuse(self) -> None:
+        self.granted.set(DRAINING)
+        self.withdraw()
 
 
 class _Owner:
@@ -167,16 +172,18 @@ class ClientAttempt(Attempt):
         self._owner: Optional[_Owner] = None
 
     def poll(self, timeout_ms: int) -> Optional[Grant]:
-        if self._owner is None and (lease := self._start(timeout_ms > 0)) is not None:
-            assert self._owner is not None
-            return self._grant(lease, self._owner)
+        lease = self._start(timeout_ms > 0) if self._owner is None else None
         assert self._owner is not None
-        job, cancel = self._owner.job, self._request.cancel
-        if (reply := self._driver.wait(job.granted, timeout_ms / 1000, cancel)) is None:
-            return None
-        _body_of(reply)
-        assert job.acquisition is not None and job.acquisition.lease is not None
-        return self._grant(job.acquisition.lease, self._owner)
+        driver, job = self._driver, self._owner.job
+        if lease is None:
+            if (reply := driver.wait(job.granted, timeout_ms / 1000, self._request.cancel)) is None:
+                return None
+            _body_of(reply)
+            lease = None if (acquisition := job.acquisition) is None else acquisition.lease
+        if driver.is_draining or driver.acquires.pop(job, None) is None:
+            raise DRAINING.error()
+        assert lease is not None
+        return self._grant(lease, self._owner)
 
     def abandon(self) -> None:
         if self._owner is not None:
@@ -217,6 +224,9 @@ class ClientAttempt(Attempt):
             )
 
         self._owner = _Owner(job)
+        self._driver.acquires[job] = job.refuse
+        if self._driver.is_draining:
+            raise DRAINING.error()
         loan = self._driver.loan
         # These depend on the state of other locks, or would not be usable at once.
         is_plain = "holding" not in claim and not terms.hold_at_least

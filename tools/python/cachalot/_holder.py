@@ -18,7 +18,7 @@ from cachalot._leases import Renewal, not_held
 from cachalot._passing import Detachment
 from cachalot._shared import SharingLeases
 from cachalot._timers import NEVER
-from cachalot._wire import CLOSED, Json, Reply
+from cachalot._wire import CLOSED, DRAINING, Json, Reply
 
 
 class Holder:
@@ -27,6 +27,7 @@ class Holder:
         self.leases = SharingLeases(channel)
         self.timers, self.chooser, self.calls = channel.timers, channel.chooser, channel.calls
         self.timeout, self.who = timeout, channel.who
+        self._is_draining = False
 
     @property
     def is_closed(self) -> bool:
@@ -35,6 +36,14 @@ class Holder:
     @property
     def is_idle(self) -> bool:
         return not (self.calls.open or self.leases.by_token or self.leases.postponed)
+
+    @property
+    def awaits_releases(self) -> bool:
+        """Whether a release, or another call about a lock, is open. A cancellation may take a
+        minute in an outage, and does not count."""
+        return any(
+            not isinstance(call, _Query) and call.route != "cancel" for call in self.calls.open
+        )
 
     def flush(self) -> float:
         """Returns when it must be called again."""
@@ -52,10 +61,20 @@ class Holder:
         self.calls.refuse_all(CLOSED)
         self.leases.close()
 
+    def drain(self) -> None:
+        """Ends the queries that wait, and refuses new ones."""
+        self._is_draining = True
+        for call in list(self.calls.open):
+            if isinstance(call, _Query) and call.is_wait:
+                self.calls.finish(call, DRAINING)
+
     def query(self, query: Query, on_done: Handler) -> Call:
         patience = self.timeout if query.patience is None else query.patience
         call = _Query(self, query, self.timers.now + patience, on_done)
-        self.channel.begin(call)
+        if self._is_draining and call.is_wait:
+            on_done(DRAINING)
+        else:
+            self.channel.begin(call)
         return call
 
     def renew(self, lease: Lease, ttl: float, on_done: Handler) -> None:
@@ -89,6 +108,8 @@ class _Query(Call):
         self._holder = holder
         self._busy_since = NEVER
         self.waits = query.route == "events"
+        # Of a watch, an observer or connect(), unlike a read that the client's timeout limits.
+        self.is_wait = self.waits or query.patience is not None
         if query.route == "revoke":
             # A repetition could hit the next holder.
             self.has_effect, self.is_repeatable = True, False

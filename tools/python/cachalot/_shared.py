@@ -96,7 +96,7 @@ class SharingLeases(Leases):
             self._review(lease)
 
     def granted(self) -> list[Lease]:
-        return [lease for lease in self.by_token.values() if lease not in self._anchors]
+        return [lease for lease in super().granted() if lease not in self._anchors]
 
     def remove(self, lease: Lease) -> bool:
         was_kept = super().remove(lease)

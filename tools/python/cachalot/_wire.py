@@ -101,4 +101,5 @@ class Reply(NamedTuple):
 
 OK = Reply(200, {"outcome": "ok"})
 CLOSED = Reply.failure("closed", "this client is closed")
+DRAINING = Reply.failure("closed", "this client is draining, or was closed by drain()")
 CANCELLED = Reply.failure("cancelled", "cancelled by the caller")

@@ -1,0 +1,124 @@
+"""Client.drain(): refuses new locks and waits, and closes the client after the last release."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import sys
+import threading
+from typing import Callable, Iterator, Optional
+
+from cachalot import _losses, _unpatched, _watch
+from cachalot._clock import Clock
+from cachalot._driver import CLOSE_PATIENCE, Driver
+from cachalot._future import Future
+from cachalot._lease import Lease
+from cachalot._library import logger
+from cachalot._wire import OK
+
+_LOOK_INTERVAL = 0.02
+# For how long after the timeout the caller waits for the driver's thread.
+_DRIVER_PATIENCE = 1.0
+
+
+def _is_in_the_hub() -> bool:
+    """Under gevent, a signal handler may run there. Then no greenlet runs until it returns."""
+    if not _watch.uses_gevent():
+        return False
+    gevent = sys.modules["gevent"]
+    return gevent.getcurrent() is gevent.get_hub()
+
+
+class Drain:
+    """One call of drain(). The caller keeps the time, and the driver's thread decides."""
+
+    def __init__(self, driver: Driver, timeout: float, on_close: Callable[[], object]) -> None:
+        self._driver = driver
+        self._timeout = timeout
+        self._on_close = on_close
+        self._clock = Clock()
+        self._decided = Future()
+        self._closed = Future()
+        self._is_looking = False
+        self._keys: list[str] = []
+        # Only the caller's own blocks are left, and they cannot end before the call does.
+        self._waits_for_caller = False
+        driver.is_draining = True
+        driver.post(self._end_waits)
+
+    def wait(self) -> list[str]:
+        if _is_in_the_hub():
+            self._name(self._held())
+            return self._go_on_without_caller()
+        for future, seconds in self._waits(threading.get_ident()):
+            future.wait(seconds)
+        return self._go_on_without_caller() if self._waits_for_caller else self._report()
+
+    async def wait_async(self) -> list[str]:
+        for future, seconds in self._waits(None):
+            await future.wait_async(seconds)
+        return self._report()
+
+    def _waits(self, caller: Optional[int]) -> Iterator[tuple[Future, float]]:
+        driver = self._driver
+        while self._decided.reply is None:
+            left = self._timeout - self._clock.read()
+            # Without the driver's thread, only the work of a leader is left to wait for.
+            if driver.end is not None and (left <= 0 or not driver.terms):
+                return self._name(driver.terms.copy())
+            # One at a time, because a look at many locks is slow.
+            if not self._is_looking:
+                self._is_looking = True
+                driver.post(functools.partial(self._look, caller, is_last=left <= 0))
+            if left < -_DRIVER_PATIENCE:
+                return self._name(self._held())
+            yield self._decided, _LOOK_INTERVAL
+        if not self._keys:
+            yield self._closed, max(0, min(self._timeout - self._clock.read(), CLOSE_PATIENCE))
+
+    def _end_waits(self) -> None:
+        self._driver.holder.drain()
+        for acquire in self._driver.acquires.copy():
+            if (refuse := self._driver.acquires.pop(acquire, None)) is not None:
+                refuse()
+
+    def _held(self) -> set[Lease]:
+        granted = self._driver.holder.leases.granted()
+        return {lease for lease in granted if lease.is_confirmed} | self._driver.terms.copy()
+
+    def _name(self, leases: set[Lease]) -> None:
+        self._keys = sorted({_losses.key_of(lease) for lease in leases})
+
+    def _look(self, caller: Optional[int], is_last: bool) -> None:
+        driver, held = self._driver, self._held()
+        if is_last or not (held or driver.holder.awaits_releases):
+            driver.begin_close(self._closed, keeps_all=True)
+        elif held and all(driver.blocks.get(lease, 0) == caller for lease in held):
+            self._waits_for_caller = True
+        else:
+            self._is_looking = False
+            return
+        self._name(held)
+        self._decided.set(OK)
+
+    def _go_on_without_caller(self) -> list[str]:
+        rest = Drain(self._driver, self._timeout - self._clock.read(), self._on_close)
+        with contextlib.suppress(RuntimeError):  # The process exits.
+            _unpatched.start_thread(rest.wait, ())
+        if self._keys:
+            logger.warning(
+                "drain() returns before the release of %s, because the holder cannot go on during "
+                "this call; call drain() in another thread to wait for it",
+                _losses.name_all(self._keys),
+            )
+        return self._keys
+
+    def _report(self) -> list[str]:
+        self._on_close()
+        if self._keys:
+            logger.warning(
+                "drain() has timed out and closed the client; these locks stay held until their "
+                "holders release them or the process ends: %s",
+                _losses.name_all(self._keys),
+            )
+        return self._keys
