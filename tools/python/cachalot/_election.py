@@ -3,15 +3,23 @@
 from __future__ import annotations
 
 import threading
-from typing import Any, AsyncIterator, Iterator, NamedTuple, Optional, Protocol, runtime_checkable
+from typing import (
+    TYPE_CHECKING, Any, AsyncIterator, Iterator, NamedTuple, Optional, Protocol, runtime_checkable,
+)
 
 import cachalot
-from cachalot import _queries
+from cachalot import _lead, _queries, _watch
 from cachalot._arguments import Duration, Text, to_value
 from cachalot._call import Acquisition
 from cachalot._errors import Error
 from cachalot._locker import Locker, takes_the_options_of
 from cachalot._results import LockState
+from cachalot._term import OnOverrun
+
+if TYPE_CHECKING:
+    import asyncio
+
+    from cachalot import _lead_async
 
 _NAME_BYTES_MAX = 1000
 
@@ -66,9 +74,59 @@ class _Candidate:
             raise Error("a Member cannot read locks; observe through cachalot.connect()")
         return self._cluster
 
+    def _candidacy(
+        self,
+        shutdown: threading.Event | asyncio.Event | None,
+        ttl: Optional[Duration],
+        on_overrun: Optional[OnOverrun],
+    ) -> _lead.Candidacy:
+        if not isinstance(self._cluster, cachalot.Client):
+            raise Error("a Member cannot lead(); use the election of cachalot.connect()")
+        ttl = self._ttl if ttl is None else ttl
+        return _lead.Candidacy(self._cluster, self.key, self._label, ttl, shutdown, on_overrun)
+
+    async def lead_async(
+        self,
+        work: _lead_async.Work,
+        shutdown: Optional[asyncio.Event] = None,
+        *,
+        ttl: Optional[Duration] = None,
+        on_overrun: Optional[OnOverrun] = None,
+    ) -> None:
+        """Election.lead() for a coroutine function, whose `stop` is an asyncio.Event.
+
+        Cancelling the task counts as a shutdown: it sets `stop`, and awaits the work.
+        """
+        _watch.running_loop()
+        from cachalot import _lead_async
+
+        await _lead_async.lead(self._candidacy(shutdown, ttl, on_overrun), work)
+
 
 class Election(_Candidate):
     """The leader is the holder of the lock `key`. An observer need not campaign."""
+
+    def lead(
+        self,
+        work: _lead.Work,
+        shutdown: Optional[threading.Event] = None,
+        *,
+        ttl: Optional[Duration] = None,
+        on_overrun: Optional[OnOverrun] = None,
+    ) -> None:
+        """Campaigns through any outage, and calls `work(held, stop)` in this thread for each term.
+
+        The work must return once the event `stop` is set. That happens at `shutdown`, drain() and
+        close(), after which this call returns, and when the leadership is lost or in danger, after
+        which it campaigns again. It resigns only after the work has returned. If the work returns
+        or raises by itself, so does this call.
+
+        If the work still runs shortly before the lock's validity ends, the process exits with 70.
+
+        ttl: the lease. The default is that of the election.
+        on_overrun: is called with the Lock, in another thread, in place of that exit.
+        """
+        _lead.lead(self._candidacy(shutdown, ttl, on_overrun), work)
 
     @takes_the_options_of(Locker.lock)
     def campaign(self, **options: Any) -> cachalot.Lock:
@@ -99,6 +157,8 @@ class Election(_Candidate):
 
 class AsyncElection(_Candidate):
     """Election for asyncio."""
+
+    lead = _Candidate.lead_async
 
     @takes_the_options_of(Locker.lock)
     def campaign(self, **options: Any) -> Acquisition:

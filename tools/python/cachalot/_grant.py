@@ -372,6 +372,13 @@ class ClientGrant(Grant):
             self._driver.post(begin)
         result(self._driver, future)
 
+    def resign(self) -> Future:
+        """Ends the block and releases the lock, also if it is lost or the client is closed."""
+        self._loss = self._loss or RELEASED
+        self.leave_block()
+        holder, lease = self._holder, self._lease
+        return self._post_end(lambda on_done: holder.leases.release(lease, on_done))
+
     def hand_over(self, heir: Optional[bytes]) -> bool:
         return "token" in result(self._driver, self._release(_to_heir(heir)))
 
@@ -461,6 +468,9 @@ class ClientGrant(Grant):
 
     def _end(self, command: Callable[[Handler], None]) -> Future:
         self._end_validity()
+        return self._post_end(command)
+
+    def _post_end(self, command: Callable[[Handler], None]) -> Future:
         job = self._owner.job
 
         def run(on_done: Handler) -> None:

@@ -34,7 +34,7 @@ def is_usable(terms: Terms, waited: float, grant: Json) -> bool:
 
 
 class Lease:
-    """One grant. Other threads may read `valid_until` and `loss`, and set `has_progressed`."""
+    """One grant. Other threads may read its validity and `loss`, and set `has_progressed`."""
 
     def __init__(
         self, claim: Json, terms: Terms, who: Json, grant: Json, sent_at: float = 0
@@ -51,6 +51,8 @@ class Lease:
         self.values = read_values(grant)
 
         self.valid_until = 0.0
+        # The length of the confirmation that ends then.
+        self.confirmed_for = 0.0
         # Why the application must stop using it.
         self.loss: Optional[str] = None
         # It may be extended. Only the close of its client is a `loss` that leaves this true.
@@ -78,7 +80,8 @@ class Lease:
     def extend(self, sent_at: float, promise: Json) -> None:
         """The only writer of `valid_until`. A promise counts from before its request was sent."""
         end = min(sent_at + promise["valid_ms"] / 1000 * _CLOCK_RATE_MIN, self.lease_end)
-        self.valid_until = max(self.valid_until, end)
+        if end > self.valid_until:
+            self.valid_until, self.confirmed_for = end, end - sent_at
 
     def binds_to(self, link: Link) -> bool:
         """Whether the death of this process is to free it."""

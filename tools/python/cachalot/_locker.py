@@ -159,7 +159,7 @@ class Locker:
         return Decorator(self, key, ttl, options)
 
 
-def _check(function: object, result: Any) -> Any:
+def check_result(function: object, result: Any) -> Any:
     """The lock ends when the function returns, so its result must not be the work."""
     if isinstance(result, _DEFERRED):
         if isinstance(result, collections.abc.Coroutine):
@@ -198,7 +198,7 @@ class Decorator:
             with locker.lock(key_of(arguments, keywords), ttl, **options) as held:
                 former = _current.set(held)
                 try:
-                    return _check(function, function(*arguments, **keywords))
+                    return check_result(function, function(*arguments, **keywords))
                 finally:
                     _current.reset(former)
 
@@ -206,7 +206,7 @@ class Decorator:
             async with locker.lock_async(key_of(arguments, keywords), ttl, **options) as held:
                 former = _current.set(held)
                 try:
-                    return _check(function, await function(*arguments, **keywords))
+                    return check_result(function, await function(*arguments, **keywords))
                 finally:
                     _current.reset(former)
 

@@ -7,14 +7,16 @@ import functools
 import threading
 from typing import Any, Callable, Generator, Iterator, Optional
 
+from cachalot import _watch
 from cachalot._clock import Clock
 from cachalot._errors import Error
 from cachalot._future import Future
 from cachalot._timers import NEVER
 from cachalot._wire import OK
 
-# Python handles a signal that another thread has received only between two waits.
-_WAIT_MAX = 0.1
+# An interrupt, or a signal that another thread has received, arrives only between two waits.
+_INTERRUPT_INTERVAL = 0.1
+_WAIT_MAX = 60.0
 
 
 class Signal(threading.Event):
@@ -51,16 +53,17 @@ class Signal(threading.Event):
         raise Error("this event cannot be cleared, because a lock that has ended stays so")
 
     def wait(self, timeout: Optional[float] = None) -> bool:
+        step = _INTERRUPT_INTERVAL if _watch.awaits_interrupts() else _WAIT_MAX
         with self._waiting(timeout) as (woken, left):
             while not self.is_set() and (seconds := left()) > 0:
-                woken.wait(min(seconds, _WAIT_MAX))
+                woken.wait(min(seconds, step))
         return self._is_set
 
     async def wait_async(self, timeout: Optional[float] = None) -> bool:
         """wait() without blocking the event loop."""
         with self._waiting(timeout) as (woken, left):
             while not self.is_set() and (seconds := left()) > 0:
-                await woken.wait_async(min(seconds, threading.TIMEOUT_MAX))
+                await woken.wait_async(min(seconds, _WAIT_MAX))
         return self._is_set
 
     def _listen(self, listener: Callable[[], object]) -> None:

@@ -1,0 +1,108 @@
+"""One term of lead(): the signal of its work, and the watchdog that ends an overrun."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from typing import Callable, Optional
+
+import cachalot
+from cachalot import _unpatched
+from cachalot._future import Future
+from cachalot._grant import ClientGrant
+from cachalot._library import logger
+from cachalot._signal import Signal
+
+OnOverrun = Callable[["cachalot.Lock"], object]
+
+# EX_SOFTWARE of sysexits.h.
+_OVERRUN_EXIT_CODE = 70
+_MARGIN_MAX = 1.0
+_LOG_PATIENCE_MAX = 0.25
+# Nothing announces a shutdown, and a timed wait does not count a suspend of the machine.
+_LOOK_INTERVAL = 0.05
+
+
+class Term:
+    def __init__(self, held: cachalot.Lock, ended: Signal, on_overrun: Optional[OnOverrun]) -> None:
+        assert isinstance(held._handle, ClientGrant)
+        self._held, self._grant, self._lease = held, held._handle, held._handle._lease
+        self.driver = self._grant._driver
+        # Set by end(): why the leadership was in danger or lost before, if it was.
+        self.trouble: Optional[str] = None
+        self._trouble: Optional[str] = None
+        self.stop = Signal(lambda: ended.is_set() or self._find_trouble() is not None)
+        self._on_overrun = on_overrun
+        self._resigned: Optional[Future] = None
+        self._working = _unpatched.allocate_lock()
+        self._working.acquire()
+
+    def begin(self) -> bool:
+        """Whether the work may start. Until end(), neither a close nor the exit resigns."""
+        self._held._entries.clear()
+        self._grant.enter_block(None)
+        self.driver.terms.add(self._lease)
+        if self.stop.is_set():
+            return False
+        self._held.lost._listen(self.stop.is_set)
+        _unpatched.start_thread(self._watch, ())
+        return True
+
+    def end(self) -> Future:
+        """The work has returned. The result is the answer to the resignation."""
+        if self._resigned is None:
+            self._working.release()
+            self.trouble = self._find_trouble()
+            self._held._is_released = True
+            self._resigned = self._grant.resign()
+            self.driver.terms.discard(self._lease)
+            # For threads that the work has left behind.
+            self.stop.set()
+        return self._resigned
+
+    def _left(self) -> float:
+        """Of the last confirmation, which a revocation or a close does not shorten."""
+        return self._lease.valid_until - self.driver.clock.read()
+
+    def _find_trouble(self) -> Optional[str]:
+        if self._trouble is None:
+            if self._grant.remaining() == 0:
+                self._trouble = f"the leadership has ended ({self._grant.loss_reason()})"
+            elif self._left() <= self._lease.confirmed_for / 3:
+                self._trouble = "the leadership was in danger, because no renewal was confirmed"
+        return self._trouble
+
+    def _watch(self) -> None:
+        """In a native thread. It waits for nothing that the work, the log or the driver holds."""
+        while self._working.locked():
+            self.stop.is_set()
+            margin = min(self._lease.confirmed_for / 10, _MARGIN_MAX)
+            if (seconds := self._left() - margin) <= 0:
+                return self._on_deadline(min(margin / 2, _LOG_PATIENCE_MAX))
+            if self._working.acquire(True, min(seconds, margin, _LOOK_INTERVAL)):
+                return
+
+    def _on_deadline(self, log_patience: float) -> None:
+        self.stop.is_set()
+        logged = _unpatched.allocate_lock()
+        logged.acquire()
+
+        def log() -> None:
+            logger.critical(
+                "the work of %r has not returned, and another leader may start soon; %s",
+                self._held.key,
+                "calling on_overrun" if self._on_overrun else
+                f"ending the process with exit code {_OVERRUN_EXIT_CODE}. Make the work return "
+                "sooner after `stop` is set, or raise the ttl",
+            )
+            logged.release()
+
+        with contextlib.suppress(RuntimeError, MemoryError):  # No thread can be started.
+            _unpatched.start_thread(log, ())
+            logged.acquire(True, log_patience)
+        if self._on_overrun is None:
+            os._exit(_OVERRUN_EXIT_CODE)
+        try:
+            self._on_overrun(self._held)
+        except Exception:
+            logger.exception("on_overrun of %r has failed", self._held.key)
