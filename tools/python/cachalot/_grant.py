@@ -97,6 +97,8 @@ class _Job:
         self.watch = watch
         # Created when the holder first asks for it.
         self.lost: Optional[Signal] = None
+        # By the holder, who may send the release past the driver.
+        self.is_released = False
         self.granted = Future()
         self.acquisition: Optional[Acquisition] = None
         self.backstop: Optional[_Backstop] = None
@@ -104,6 +106,8 @@ class _Job:
         self.loan: Optional[_loan.Loan] = None
 
     def on_loss(self) -> None:
+        if self.is_released:
+            return
         lease = None if self.acquisition is None else self.acquisition.lease
         if lease is not None and lease.loss is not None and lease.loss != CLOSING:
             self.driver.losses.add(lease, lease.loss)
@@ -364,9 +368,10 @@ class ClientGrant(Grant):
                 loan.journal[future] = functools.partial(begin, copy)
                 reply = loan.exchange(copy, "release", lease.name | lease.who)
                 if reply is not None and loan.journal.pop(future, None) is not None:
-                    # Otherwise the driver has the lease, which ends when this is dropped.
                     if loan.journal.pop(job, None) is not None:
                         job.backstop = None
+                    else:  # The driver has taken the lease over meanwhile.
+                        self.end_use()
                     return
         if copy is None:
             self._driver.post(begin)
@@ -463,7 +468,7 @@ class ClientGrant(Grant):
         if self.remaining() == 0:
             self.end_use()
             raise LockLost(self._loss)
-        self._loss = RELEASED
+        self._loss, self._owner.job.is_released = RELEASED, True
         self._driver.watches.pop(self._lease, None)
 
     def _end(self, command: Callable[[Handler], None]) -> Future:
