@@ -120,7 +120,7 @@ class GuestTest(unittest.TestCase):
         )
 
     def test_a_member_leaves_only_after_the_block_of_another_thread(self):
-        self.run_program(
+        said = self.run_program(
             """
             import cachalot, threading
             is_held = threading.Event()
@@ -142,6 +142,7 @@ class GuestTest(unittest.TestCase):
             """,
             "1\nclosed\n",
         )
+        self.assertIn("waits for the blocks of these locks to end: 'k'", said)
         self.assert_has_left()
 
     def test_a_block_keeps_its_lock_beyond_the_end_of_its_member(self):

@@ -18,7 +18,8 @@ from cachalot._timers import NEVER
 
 
 class MemberGrant(Grant):
-    def __init__(self, handle: _library.LockHandle, life: Life) -> None:
+    def __init__(self, handle: _library.LockHandle, life: Life, key: _arguments.Text) -> None:
+        self._key = key
         self._handle = handle
         self._life = life
         # Why it was lost, if the end of its block has released it since.
@@ -39,7 +40,9 @@ class MemberGrant(Grant):
         # A block whose lock is dropped must not keep the member.
         forget = functools.partial(self._life.blocks.pop, id(self))
         validity = weakref.WeakMethod(self._validity, forget)
-        self._life.blocks[id(self)] = Block(thread, task, watch, validity, self._life.handle)
+        self._life.blocks[id(self)] = Block(
+            self._key, thread, task, watch, validity, self._life.handle
+        )
 
     def leave_block(self) -> None:
         # The departure would wait for the end of this lock's lease.
@@ -144,4 +147,4 @@ class MemberAttempt(Attempt):
             self._call.end()
 
     def _grant(self, handle: _library.LockHandle) -> MemberGrant:
-        return MemberGrant(handle, self._member._life)
+        return MemberGrant(handle, self._member._life, self._key)

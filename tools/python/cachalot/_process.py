@@ -12,6 +12,7 @@ import weakref
 from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Protocol, Tuple
 
 from cachalot import _watch
+from cachalot._arguments import Text
 from cachalot._clock import Clock
 from cachalot._library import C, MemberHandle, logger
 
@@ -33,6 +34,7 @@ def end_at_exit(guest: Guest) -> None:
 class Block(NamedTuple):
     """An open `with` of a member's lock."""
 
+    key: Text
     thread: int
     task: object
     watch: Optional[_watch.Watch]
@@ -100,7 +102,7 @@ class Life:
         self.is_ending = True
         clock, caller = Clock(), (threading.get_ident(), _watch.current_task_or_greenlet())
         blocks = self.blocks.copy()
-        others = {key: each for key, each in blocks.items() if each[:2] != caller}
+        others = {key: each for key, each in blocks.items() if (each.thread, each.task) != caller}
         ends = {}
         for key, block in others.items():
             if (validity := block.validity()) is not None:
@@ -108,6 +110,9 @@ class Life:
         self._tell(others.values())
         # One that shares the caller's thread cannot go on meanwhile.
         can_wait = all(others[key].thread != caller[0] for key in ends)
+        if ends and can_wait:
+            names = ", ".join(repr(others[key].key) for key in ends)
+            logger.warning("the member waits for the blocks of these locks to end: %s", names)
         for key, end in ends.items() if can_wait else ():
             while key in self.blocks and clock.read() < end:
                 _sleep(_BLOCK_POLL_INTERVAL)
