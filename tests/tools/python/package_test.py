@@ -30,7 +30,7 @@ print(importlib.metadata.version("cachalot-locks"), cachalot.version)
 # What the manual's examples leave to their reader.
 STAND_INS = """
 def write_report(token): print("wrote", token)
-def run_scheduler(token): print("scheduled", token)
+def tick(token): print("scheduled", token); signal.raise_signal(signal.SIGTERM)
 async def send_report(token): print("sent", token)
 """
 
@@ -69,6 +69,8 @@ class Installed(AgentTest):
 
     def test_the_examples_of_the_manual_run(self):
         page = pathlib.Path("tools/docs/python.md").read_text()
+        # The service needs a server, and has a test of its own.
+        page = re.sub(r"^## A complete service\n.*?^## ", "", page, flags=re.M | re.S)
         examples = "".join(re.findall(r"^```python\n(.*?)^```", page, re.M | re.S))
         examples = examples.replace("10.0.0.7:7946", "127.0.0.1:0")
         examples = examples.replace("10.0.0.1:7946", self.agent.address)
@@ -79,7 +81,8 @@ class Installed(AgentTest):
         )
         self.assertEqual(
             " ".join(re.findall(r"^\W?(\w+)", said, re.M)),
-            "wrote wrote Holder granted value released sent LockState Leader scheduled wrote wrote",
+            "wrote wrote Holder granted value released wrote wrote sent LockState scheduled "
+            "wrote wrote",
         )
 
 
