@@ -1,6 +1,7 @@
 """Real agents and Python programs for the tests of the client."""
 
 import concurrent.futures
+import contextlib
 import os
 import pathlib
 import signal
@@ -10,6 +11,7 @@ import tempfile
 import textwrap
 import threading
 import unittest
+from unittest import mock
 
 from tests.released import survey
 from tests.released.survey import PATIENCE_S, await_true
@@ -50,6 +52,23 @@ def in_background(function, *arguments, **options):
 
 def await_waiters(cluster, key, count):
     await_true(f"{count} waiters", lambda: len(cluster.get(key).waiters) == count)
+
+
+@contextlib.contextmanager
+def silence(double):
+    """The agent of a test double gets its requests only after the block."""
+    driver, requests = double._driver(), []
+    patch = mock.patch.object(driver.agent, "send", requests.extend)
+
+    def resume():
+        patch.stop()
+        driver.agent.send(requests)
+
+    patch.start()
+    try:
+        yield
+    finally:
+        driver.post(resume)
 
 
 class AgentTest(unittest.TestCase):
