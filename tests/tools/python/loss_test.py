@@ -91,6 +91,25 @@ class LossTest(AgentTest):
             self.cluster.lock(self.key, 3600, on_loss=print)
         self.cluster.lock(self.key, wait=PATIENCE_S).release()
 
+    def test_a_greenlet_can_log_while_a_loss_is_logged(self):
+        self.run_program(
+            """
+            from gevent import monkey; monkey.patch_all()
+            import gevent, logging
+            class Slow(logging.Handler):
+                def emit(self, record):
+                    is_emitting.set()
+                    monkey.get_original("time", "sleep")(0.2)
+            is_emitting = cachalot.Signal(lambda: False)
+            logging.getLogger().addHandler(Slow())
+            held = cluster.lock(key)
+            cluster.revoke(key, "enough")
+            is_emitting.wait()
+            print(gevent.spawn(logging.warning, "stopping").get())
+            """,
+            "None\n",
+        )
+
     def test_another_module_declares_the_function_that_interrupts(self):
         self.run_program(
             """

@@ -128,8 +128,8 @@ class Locker:
             if it is released or this process ends. Only for a Client.
         hold_at_most: the lock expires so long after its grant, even if its holder
             hangs. Not below `ttl`. Only for a Client.
-        on_loss: is called with the Lock, once and in a thread of its own, when
-            Lock.lost is set. Only for a Client.
+        on_loss: is called with the Lock, once and in a thread or greenlet of its
+            own, when Lock.lost is set. Only for a Client.
 
         Raises NotGrantedInTime, AlreadyHeld, Cancelled, Deadlock, Unavailable,
         OutcomeUnknown, or another Error.

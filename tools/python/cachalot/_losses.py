@@ -10,6 +10,7 @@ from typing import Callable, Iterable
 
 import cachalot
 from cachalot import _unpatched
+from cachalot._aside import Aside
 from cachalot._future import Future
 from cachalot._lease import EXPIRED, Lease
 from cachalot._library import logger
@@ -41,17 +42,9 @@ def log_loss(lease: Lease, reason: str) -> None:
     )
 
 
-def _run_aside(function: Callable[[], object]) -> None:
-    """In a thread of its own, because code that blocks must not delay renewals."""
-    try:
-        _unpatched.start_thread(function, ())
-    except RuntimeError:  # The process is at its limit of threads, or exits.
-        function()
-
-
 def call_at_loss(held: cachalot.Lock, on_loss: Callable[[cachalot.Lock], object]) -> None:
     # A Lock that the application drops must still be released.
-    reference = weakref.ref(held)
+    reference, aside = weakref.ref(held), Aside()
 
     def call(lock: cachalot.Lock) -> None:
         try:
@@ -61,7 +54,7 @@ def call_at_loss(held: cachalot.Lock, on_loss: Callable[[cachalot.Lock], object]
 
     def start() -> None:
         if (lock := reference()) is not None:
-            _run_aside(functools.partial(call, lock))
+            aside.run(functools.partial(call, lock))
 
     held.lost._listen(start)
 
@@ -72,6 +65,7 @@ class LossLog:
     def __init__(self) -> None:
         self._lines: collections.deque[Callable[[], object]] = collections.deque()
         self._writing = _unpatched.allocate_lock()
+        self._aside = Aside()
 
     @property
     def is_idle(self) -> bool:
@@ -90,7 +84,7 @@ class LossLog:
     def _append(self, line: Callable[[], object]) -> None:
         self._lines.append(line)
         if self._writing.acquire(False):
-            _run_aside(self._write)
+            self._aside.run(self._write)
 
     def _write(self) -> None:
         while True:

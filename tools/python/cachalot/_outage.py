@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
+import functools
 
-from cachalot import _unpatched
+from cachalot._aside import Aside
 from cachalot._calls import Call
 from cachalot._holder import Holder
 from cachalot._library import logger
@@ -15,6 +15,7 @@ from cachalot._wire import read_text
 class Outages:
     def __init__(self, holder: Holder) -> None:
         self._holder = holder
+        self._aside = Aside()
         self._look_at = 0.0
         # None: there is no outage. NEVER: it has been reported.
         self._report_at: float | None = None
@@ -35,20 +36,17 @@ class Outages:
         elif stuck and self._report_at is not None and self._report_at <= now:
             self._report_at = NEVER
             key = read_text(stuck[0].body, "key") or read_text(stuck[0].body, "prefix")
-            _warn(key, len(stuck) - 1, holder.calls.explain(stuck[0]).text)
+            self._warn(key, len(stuck) - 1, holder.calls.explain(stuck[0]).text)
         # A retry that happens to be on its way does not end the outage.
         elif not stuck and not self._had_problem:
             self._report_at = None
         self._had_problem = bool(stuck)
 
+    def _warn(self, key: str, others: int, problem: str) -> None:
+        more = f", as do {others} other calls" if others else ""
+        arguments = "still waiting for the lock %r%s: %s", key, more, problem
+        self._aside.run(functools.partial(logger.warning, *arguments))
+
 
 def _is_refused(call: Call) -> bool:
     return call.link is None and call.refusal is not None
-
-
-def _warn(key: str, others: int, problem: str) -> None:
-    """In a thread, because a handler that blocks must not delay renewals."""
-    more = f", as do {others} other calls" if others else ""
-    arguments = "still waiting for the lock %r%s: %s", key, more, problem
-    with contextlib.suppress(RuntimeError):  # No thread can be started.
-        _unpatched.start_thread(logger.warning, arguments)

@@ -8,6 +8,7 @@ from typing import Callable, Optional
 
 import cachalot
 from cachalot import _unpatched
+from cachalot._aside import Aside
 from cachalot._future import Future
 from cachalot._grant import ClientGrant
 from cachalot._library import logger
@@ -33,6 +34,7 @@ class Term:
         self._trouble: Optional[str] = None
         self.stop = Signal(lambda: ended.is_set() or self._find_trouble() is not None)
         self._on_overrun = on_overrun
+        self._aside = Aside()
         self._resigned: Optional[Future] = None
         self._working = _unpatched.allocate_lock()
         self._working.acquire()
@@ -98,7 +100,10 @@ class Term:
             logged.release()
 
         with contextlib.suppress(RuntimeError, MemoryError):  # No thread can be started.
-            _unpatched.start_thread(log, ())
+            if self._on_overrun is None:
+                _unpatched.start_thread(log, ())  # Even while a greenlet blocks the others.
+            else:
+                self._aside.run(log)
             logged.acquire(True, log_patience)
         if self._on_overrun is None:
             os._exit(_OVERRUN_EXIT_CODE)
