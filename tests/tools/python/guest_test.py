@@ -387,6 +387,26 @@ class GuestTest(unittest.TestCase):
         self.assertIn("'dropped' is released because its Lock object was dropped", said)
         self.assertIn("'revoked' was lost before its block ended (revoked)", said)
 
+    def test_a_loss_is_logged_within_its_block_and_a_member_has_no_event_for_it(self):
+        self.run_program(
+            """
+            import cachalot, logging, logging.handlers, queue
+            records = queue.Queue()
+            logging.getLogger("cachalot").addHandler(logging.handlers.QueueHandler(records))
+            member = join()
+            with member.lock("k", 600) as held:
+                revoke("k")
+                while records.get().cachalot_event != "lock_lost":
+                    pass
+                for use in lambda: held.lost, lambda: member.lock("other", on_loss=print):
+                    try:
+                        use()
+                    except cachalot.Error as error:
+                        print("needs cachalot.connect()" in str(error))
+            """,
+            "True\nTrue\n",
+        )
+
     def test_the_log_goes_to_logging(self):
         self.run_program(
             """
