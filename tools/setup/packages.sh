@@ -85,6 +85,7 @@ second_stage_packages=(
   flake8:flake8.py
   haproxy:/usr/sbin/haproxy
   junit5:/usr/share/java/junit-jupiter-api.jar
+  libcpp-httplib-dev:httplib.h
   libcurator-recipes-java:/usr/share/java/curator-recipes.jar
   libmaven-compiler-plugin-java:/usr/share/maven-repo/org/apache/maven/plugins/maven-compiler-plugin
   libmaven-install-plugin-java:/usr/share/maven-repo/org/apache/maven/plugins/maven-install-plugin
@@ -101,6 +102,7 @@ second_stage_packages=(
   python3-redis:redis.py
   python3-requests:requests.py
   python3-selenium:selenium.py
+  python3-uvicorn:uvicorn.py
   shellcheck:shellcheck
   umoci:umoci
   uwsgi-plugin-python3:uwsgi

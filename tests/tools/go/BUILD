@@ -28,10 +28,16 @@ sh_test(
     args = ["--lint"],
     data = glob(["**/*.go"]) + [
         "go.mod",
+        "//tests/services/former:election.go",
         "//tools/benchmark:load",
         "//tools/examples/service:sources",
     ],
     tags = SECOND_STAGE,
+)
+
+exports_files(
+    ["go.mod"],
+    visibility = ["//tests/services:__pkg__"],
 )
 
 # Clients for the tests of all languages.

@@ -15,8 +15,8 @@ export GOENV=off GOFLAGS=-buildvcs=false GOPROXY=off TMPDIR="${scratch}"
 
 # For the second stage.
 if [[ "${1:-}" == --lint ]]; then
-  service=tools/examples/service/service.go
-  unformatted="$(gofmt -l tools/go tools/benchmark/load tests/tools/go "${service}")"
+  services=(tools/examples/service/service.go tests/services/former/election.go)
+  unformatted="$(gofmt -l tools/go tools/benchmark/load tests/tools/go "${services[@]}")"
   if [[ -n "${unformatted}" ]]; then
     echo "Run gofmt -w on: ${unformatted}"
     exit 1
@@ -24,7 +24,9 @@ if [[ "${1:-}" == --lint ]]; then
   (cd tools/benchmark/load && go vet .)
   cd tests/tools/go
   go vet example.com/cachalot/...
-  go vet "../../../${service}"
+  for service in "${services[@]}"; do
+    go vet "../../../${service}"
+  done
   for system in darwin windows; do
     GOOS="${system}" go vet example.com/cachalot example.com/cachalot/examples/...
   done

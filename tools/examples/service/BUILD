@@ -10,3 +10,16 @@ filegroup(
     ]),
     visibility = ["//tests:__subpackages__"],
 )
+
+# Debian's cpp-httplib, with the flags of its pkg-config file. Only the second stage installs it.
+cc_library(
+    name = "httplib",
+    defines = [
+        "CPPHTTPLIB_BROTLI_SUPPORT",
+        "CPPHTTPLIB_OPENSSL_SUPPORT",
+        "CPPHTTPLIB_ZLIB_SUPPORT",
+    ],
+    linkopts = ["-lcpp-httplib"],
+    tags = ["manual"],
+    visibility = ["//tests/services:__subpackages__"],
+)
