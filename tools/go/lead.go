@@ -32,7 +32,7 @@ type LeadOptions struct {
 // The context of work, which lock.Context returns too, ends in two cases:
 //
 //   - ctx has ended, or Drain or Close was called. Lead then returns the error of
-//     work, or nil if that is the context's error.
+//     work, or nil if that is the context's error or ErrClosed.
 //   - The leadership is lost, or only a third of its latest confirmation is left.
 //     Lead then logs the error of work, and campaigns again.
 //
@@ -94,7 +94,7 @@ func (t *term) run(work func(context.Context, *HeldLock) error) (isFinal bool, e
 	c, status := t.lock.coordinator, t.check()
 	switch {
 	case c.mustStopLeading(t.parent):
-		if errors.Is(err, context.Canceled) || errors.Is(err, t.parent.Err()) {
+		if errors.Is(err, context.Canceled) || errors.Is(err, t.parent.Err()) || errors.Is(err, ErrClosed) {
 			return true, nil
 		}
 		return true, err

@@ -83,6 +83,17 @@ func TestLeadResignsAndReturnsTheResultOfItsWork(t *testing.T) {
 	expect(t, d.log.count(), 0)
 }
 
+func TestAnAcquireThatADrainRefusesIsNoErrorOfTheWork(t *testing.T) {
+	d := newDouble(t)
+	c := lead(t, d.Coordinator, time.Minute)
+	work := receive(t, c.terms)
+	go d.Drain(patience)
+	receive(t, work.ctx.Done())
+	_, err := d.Acquire(bounded(t), "step", time.Minute, nil)
+	expectError(t, err, cachalot.ErrClosed)
+	must(t, c.end(t, err))
+}
+
 func TestLeadKeepsItsLockAfterAShutdownUntilTheWorkReturns(t *testing.T) {
 	t.Parallel()
 	for name, shutDown := range map[string]func(double, *candidate){

@@ -82,6 +82,7 @@ check("at a shutdown, a cancellation is no error, but any other is", async () =>
   await lead((stop) => stop.throwIfAborted());
   await lead((signal) => delay(LONG_MS, 0, { signal }));
   await lead((signal, cluster) => cluster.get("key", { signal }));
+  await lead((_, cluster) => cluster.acquire("step"));
   await assert.rejects(lead(() => Promise.reject(error)), error);
 });
 

@@ -77,6 +77,15 @@ class WithDouble(unittest.TestCase):
 
         self.assertIsNone(self.lead(work).result(PATIENCE_S))
 
+    def test_an_acquire_that_a_drain_refuses_is_no_error_of_the_work(self):
+        def work(held, stop):
+            in_background(self.cluster.drain, PATIENCE_S)
+            self.assertTrue(stop.wait(PATIENCE_S))
+            self.cluster.lock("step")
+            self.fail("the acquire was not refused")
+
+        self.assertIsNone(self.lead(work).result(PATIENCE_S))
+
     def test_a_shutdown_ends_a_campaign(self):
         with self.election.campaign():
             leading = self.lead(work := Work())

@@ -101,10 +101,10 @@ class Candidate {
   }
 }
 
-/** What `throwIfAborted`, Node's own functions and this client throw when `stop` aborts. */
+/** What `throwIfAborted`, Node's own functions and this client throw at a shutdown. */
 function isCancellation(error: unknown, stop: AbortSignal): boolean {
   return error === stop.reason || (error as Error | undefined)?.name === "AbortError"
-    || (error instanceof CachalotError && error.code === "cancelled");
+    || (error instanceof CachalotError && ["cancelled", "closed"].includes(error.code));
 }
 
 function pause(durationMs: number, signal: AbortSignal): Promise<void> {

@@ -60,7 +60,7 @@ class Candidacy:
     def goes_on_after(self, term: Term, error: Optional[BaseException]) -> bool:
         """Whether to campaign again. Raises an error of the work that is the caller's."""
         if self.ended.is_set():
-            if error is not None and not isinstance(error, Cancelled):
+            if error is not None and not isinstance(error, (Cancelled, Closed)):
                 raise error
             return False
         if term.trouble is None:

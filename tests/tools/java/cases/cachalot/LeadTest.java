@@ -190,6 +190,15 @@ final class LeadTest {
   }
 
   @Test
+  void anAcquireThatADrainRefusesIsNoErrorOfTheWork() throws Exception {
+    Task<Boolean> leader = lead(client, LONG);
+    Term term = terms.take();
+    client.drain(Duration.ZERO);
+    term.end.complete(assertThrows(CachalotException.class, () -> client.acquire("step")));
+    assertFalse(leader.result());
+  }
+
+  @Test
   void anOverrunCountsFromTheLastConfirmation() throws Exception {
     Task<Boolean> leader = lead(client, Duration.ofSeconds(3));
     Term term = terms.take();

@@ -132,10 +132,10 @@ final class Candidate<E extends Exception> {
     return client.shutdown.hasBegun() || Thread.currentThread().isInterrupted();
   }
 
-  /** After a close, {@link HeldLock#checkHeld} throws the last of these. */
+  /** The last of these is a refused acquire, or {@link HeldLock#checkHeld} after a close. */
   private static boolean isCancellation(Throwable failure) {
     return failure instanceof InterruptedException || failure instanceof CancellationException
-        || failure instanceof LockLostException loss && loss.reason() == Reason.CLOSED;
+        || failure instanceof CachalotException error && error.reason() == Reason.CLOSED;
   }
 
   /** The work throws E or an unchecked exception, and the erased cast passes both. */
