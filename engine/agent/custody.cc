@@ -186,7 +186,14 @@ void CustodyTable::ScheduleRenewal(Custody& custody, FastInstant lease_start) {
   const auto slot =
       static_cast<int64_t>(custody.request.value() * 0x9E3779B97F4A7C15U >> 48);
   const absl::Duration ttl = custody.terms.ttl;
-  RenewAt(custody, lease_start + ttl / 4 + ttl / 12 * slot / kSlots);
+  FastInstant at = lease_start + ttl / 4 + ttl / 12 * slot / kSlots;
+  // A holder is warned when a third of its latest lease is left. So the last
+  // renewal before a maximum hold ends must be a whole lease, not a remainder.
+  if (custody.terms.max_hold != absl::InfiniteDuration()) {
+    const FastInstant last = custody.renew_until - ttl;
+    at = lease_start < last ? std::min(at, last) : FastInstant::Never();
+  }
+  RenewAt(custody, at);
 }
 
 void CustodyTable::RetryRenewal(Custody& custody, FastInstant now) {

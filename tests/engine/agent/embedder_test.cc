@@ -151,6 +151,19 @@ TEST_F(EmbedderTest, NoRenewalReachesPastMaxHold) {
   EXPECT_EQ(custodian_.NextDeadline().fast, FastInstant::Never());
 }
 
+// The holder is warned when a third of its latest lease is left.
+TEST_F(EmbedderTest, EachRenewalBeforeMaxHoldIsAWholeLease) {
+  for (int seconds = 13; seconds <= 25; ++seconds) {
+    Start({});
+    Hold(absl::Seconds(seconds));
+    for (PassToDeadline(); !submitted().empty(); PassToDeadline()) {
+      ASSERT_EQ(std::get<RenewRequest>(submitted()[0].body).ttl, kTtl);
+      Complete(Outcome::kOk);
+    }
+    EXPECT_FALSE(notices_.empty());
+  }
+}
+
 TEST_F(EmbedderTest, AShortRenewalByTheHolderPostponesNothing) {
   Hold(kForEver);
   Pass(kTtl / 5);
