@@ -217,6 +217,7 @@ AsyncCoordinator::~AsyncCoordinator() {
   service()->gate().AwaitCallers();
   // Locks may keep the service, and with it the log, for longer.
   if (parts_->log != nullptr) parts_->log->Stop(absl::InfiniteDuration());
+  service()->driver().ReleaseResources();
 }
 
 const std::shared_ptr<LockService>& AsyncCoordinator::service() const {

@@ -111,6 +111,12 @@ void Driver::Stop() {
   StopWriters();
 }
 
+void Driver::ReleaseResources() {
+  save_writer_.reset();
+  value_files_.reset();
+  transport_.reset();
+}
+
 void Driver::StopWithoutThread() {
   CHECK(!is_processing_) << "a driver cannot be stopped from its own callback";
   if (fork_guard_.IsForked()) return;

@@ -86,6 +86,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
   // a memory that is not saved yet, for up to kLastSaveMax.
   // Without a thread: not within Process().
   void Stop() override;
+  void ReleaseResources() override;
 
   // Without a thread, after Start(), which counts the calling thread as the
   // driver's:

@@ -52,6 +52,10 @@ class EngineDriver {
   virtual absl::Status Start() = 0;
   // Runs what was posted and ends the thread. Not on the driver's thread.
   virtual void Stop() = 0;
+  // Closes its ports and unlocks its directories, because a HeldLock may keep
+  // the driver for much longer. After Stop(). Afterwards only Stop() and the
+  // methods for any thread may be called.
+  virtual void ReleaseResources() {}
 
   // --- Any thread -----------------------------------------------------------
 
