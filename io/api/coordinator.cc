@@ -95,6 +95,18 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
   if (status.ok() && status->outage.kind == Outage::Kind::kMajorityLost) {
     return absl::DeadlineExceededError(DescribeOutage(status->outage));
   }
+  if (status.ok() && status->quarantine > absl::ZeroDuration()) {
+    return absl::DeadlineExceededError(absl::StrCat(
+        "the cluster is in quarantine for another ",
+        absl::FormatDuration(absl::Ceil(status->quarantine, absl::Seconds(1))),
+        ", because holders of a former cluster may still use their locks; "
+        "keep this process running, since a restart can begin it again"));
+  }
+  if (status.ok() && status->standing.has_leader) {
+    return absl::DeadlineExceededError(
+        "the cluster has a leader, but it has opened no session for this "
+        "member yet; the member will keep trying");
+  }
   if (parts().is_client) {
     const bool has_problem = status.ok() && !status->problems.empty();
     return absl::DeadlineExceededError(

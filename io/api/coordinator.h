@@ -58,7 +58,7 @@ class Coordinator : public AsyncCoordinator {
   ~Coordinator();
 
   // Waits until locks can be taken. Not needed: a Lock() waits by itself.
-  // Errors: DeadlineExceeded (names the seeds that were tried; it goes on
+  // Errors: DeadlineExceeded (names the cause, such as a quarantine; it goes on
   // trying), Cancelled (by `stop`), FailedPrecondition (in a callback; after
   // Leave(); closed).
   absl::Status Connect(TimeSpan timeout, std::stop_token stop = {});
