@@ -237,7 +237,7 @@ void AsyncCoordinator::SetLogLevel(LogLevel level) {
   if (parts_->log != nullptr) parts_->log->set_level(level);
 }
 
-std::optional<HeldLock> AsyncCoordinator::TakeCached(absl::string_view key,
+std::optional<HeldLock> AsyncCoordinator::TakeCached(TextView key,
                                                      absl::Duration ttl,
                                                      LockOptions& options) {
   if (!MayComeFromCache(options) || options.stop.stop_requested() ||
@@ -247,7 +247,7 @@ std::optional<HeldLock> AsyncCoordinator::TakeCached(absl::string_view key,
   return TakeFromCache(service(), key, ttl, options.owner, options.on_change);
 }
 
-RequestId AsyncCoordinator::LockAsync(absl::string_view key, TimeSpan ttl,
+RequestId AsyncCoordinator::LockAsync(TextView key, TimeSpan ttl,
                                       LockOptions options, LockCallback done) {
   const RequestId request = service()->NewRequest();
   const absl::StatusOr<Demand> demand = DemandOfOptions(options);
@@ -304,7 +304,7 @@ RequestId AsyncCoordinator::LockAsync(absl::string_view key, TimeSpan ttl,
   return request;
 }
 
-RequestId AsyncCoordinator::TryLockAsync(absl::string_view key, TimeSpan ttl,
+RequestId AsyncCoordinator::TryLockAsync(TextView key, TimeSpan ttl,
                                          LockOptions options,
                                          LockCallback done) {
   options.wait = absl::ZeroDuration();
@@ -315,30 +315,27 @@ void AsyncCoordinator::Withdraw(RequestId request) {
   PostWithdraw(*service(), request);
 }
 
-void AsyncCoordinator::RenewAsync(absl::string_view key, TimeSpan ttl,
-                                  absl::string_view owner,
+void AsyncCoordinator::RenewAsync(TextView key, TimeSpan ttl, TextView owner,
                                   StatusCallback done) {
   PostRenew(*service(), ByOwner(key, owner), ttl, std::move(done));
 }
 
-void AsyncCoordinator::RenewAsync(absl::string_view key, TimeSpan ttl,
+void AsyncCoordinator::RenewAsync(TextView key, TimeSpan ttl,
                                   FencingToken token, StatusCallback done) {
   PostRenew(*service(), ByToken(key, token), ttl, std::move(done));
 }
 
-void AsyncCoordinator::ReleaseAsync(absl::string_view key,
-                                    absl::string_view owner,
+void AsyncCoordinator::ReleaseAsync(TextView key, TextView owner,
                                     StatusCallback done) {
   PostRelease(*service(), ByOwner(key, owner), std::move(done));
 }
 
-void AsyncCoordinator::ReleaseAsync(absl::string_view key, FencingToken token,
+void AsyncCoordinator::ReleaseAsync(TextView key, FencingToken token,
                                     StatusCallback done) {
   PostRelease(*service(), ByToken(key, token), std::move(done));
 }
 
-void AsyncCoordinator::GetLocksAsync(absl::string_view prefix,
-                                     LocksCallback done) {
+void AsyncCoordinator::GetLocksAsync(TextView prefix, LocksCallback done) {
   FindLocksAsync({.prefix = std::string(prefix)}, std::move(done));
 }
 
@@ -354,7 +351,7 @@ void AsyncCoordinator::FindLocksAsync(LockFilter filter, LocksCallback done) {
       .Read(*service(), std::move(done));
 }
 
-void AsyncCoordinator::GetAsync(absl::string_view key, GetOptions options,
+void AsyncCoordinator::GetAsync(TextView key, GetOptions options,
                                 StateCallback done) {
   PostCall(*service(), std::move(done),
            [service = service().get(), key = std::string(key),
@@ -365,7 +362,7 @@ void AsyncCoordinator::GetAsync(absl::string_view key, GetOptions options,
            });
 }
 
-void AsyncCoordinator::VerifyAsync(absl::string_view key, FencingToken token,
+void AsyncCoordinator::VerifyAsync(TextView key, FencingToken token,
                                    StatusCallback done) {
   PostCall(*service(), std::move(done),
            [service = service().get(), key = std::string(key),
@@ -374,7 +371,7 @@ void AsyncCoordinator::VerifyAsync(absl::string_view key, FencingToken token,
            });
 }
 
-void AsyncCoordinator::WatchAsync(absl::string_view key, WatchOptions options,
+void AsyncCoordinator::WatchAsync(TextView key, WatchOptions options,
                                   EventsCallback done) {
   const RequestId request = service()->NewRequest();
   done = Cancellable(service(), request, options.stop, std::move(done),
@@ -392,8 +389,7 @@ void AsyncCoordinator::WatchAsync(absl::string_view key, WatchOptions options,
            });
 }
 
-void AsyncCoordinator::GetWaitersAsync(absl::string_view key,
-                                       WaitersCallback done) {
+void AsyncCoordinator::GetWaitersAsync(TextView key, WaitersCallback done) {
   const auto ask = [key = std::string(key)](const WaiterInfo&, size_t count) {
     return ListWaitersRequest{.key = key, .skip = static_cast<uint32_t>(count)};
   };
@@ -403,8 +399,7 @@ void AsyncCoordinator::GetWaitersAsync(absl::string_view key,
       .Read(*service(), std::move(done));
 }
 
-void AsyncCoordinator::ForceReleaseAsync(absl::string_view key,
-                                         absl::string_view reason,
+void AsyncCoordinator::ForceReleaseAsync(TextView key, TextView reason,
                                          FencingToken token,
                                          LockInfoCallback done) {
   PostCall(
@@ -435,7 +430,7 @@ void AsyncCoordinator::GetMembersAsync(MembersCallback done) {
            });
 }
 
-void AsyncCoordinator::TransferLeadershipAsync(absl::string_view who,
+void AsyncCoordinator::TransferLeadershipAsync(TextView who,
                                                LeaderCallback done) {
   PostCall(*service(), std::move(done),
            [service = service().get(),
@@ -448,7 +443,7 @@ void AsyncCoordinator::TransferLeadershipAsync(absl::string_view who,
            });
 }
 
-void AsyncCoordinator::KickAsync(absl::string_view who, KickedCallback done) {
+void AsyncCoordinator::KickAsync(TextView who, KickedCallback done) {
   PostCall(
       *service(), std::move(done),
       [service = service().get(),
@@ -486,7 +481,7 @@ void AsyncCoordinator::End(Ending ending, std::thread::id waiter,
 }
 
 absl::StatusOr<std::vector<LockInfo>> AsyncCoordinator::GetLocksLocal(
-    absl::string_view prefix) {
+    TextView prefix) {
   return ReadOnThread<std::vector<LockInfo>>(
       service(), [this, prefix] { return ReadLocalPages(*service(), prefix); });
 }

@@ -20,6 +20,7 @@
 #include "io/api/coordinator_options.h"
 #include "io/api/held_lock.h"
 #include "io/api/lock_query.h"
+#include "io/api/text_view.h"
 #include "io/api/time_span.h"
 #include "io/service/grant.h"
 #include "io/service/status_codes.h"
@@ -109,12 +110,12 @@ class AsyncCoordinator {
   // Unknown.
   //
   // The number is for Withdraw().
-  RequestId LockAsync(absl::string_view key, TimeSpan ttl, LockOptions options,
+  RequestId LockAsync(TextView key, TimeSpan ttl, LockOptions options,
                       LockCallback done);
   // The same without waiting; `options.wait` means nothing.
   // Errors: AlreadyExists instead of DeadlineExceeded.
-  RequestId TryLockAsync(absl::string_view key, TimeSpan ttl,
-                         LockOptions options, LockCallback done);
+  RequestId TryLockAsync(TextView key, TimeSpan ttl, LockOptions options,
+                         LockCallback done);
   // Takes back a LockAsync() that has not been answered: it is answered with
   // Cancelled.
   void Withdraw(RequestId request);
@@ -127,33 +128,30 @@ class AsyncCoordinator {
   //
   // Errors: InvalidArgument (`ttl`; neither token nor owner),
   // FailedPrecondition, PermissionDenied, Unavailable, Unknown.
-  void RenewAsync(absl::string_view key, TimeSpan ttl, absl::string_view owner,
+  void RenewAsync(TextView key, TimeSpan ttl, TextView owner,
                   StatusCallback done);
-  void RenewAsync(absl::string_view key, TimeSpan ttl, FencingToken token,
+  void RenewAsync(TextView key, TimeSpan ttl, FencingToken token,
                   StatusCallback done);
-  void ReleaseAsync(absl::string_view key, absl::string_view owner,
-                    StatusCallback done);
-  void ReleaseAsync(absl::string_view key, FencingToken token,
-                    StatusCallback done);
+  void ReleaseAsync(TextView key, TextView owner, StatusCallback done);
+  void ReleaseAsync(TextView key, FencingToken token, StatusCallback done);
 
   // The locks whose keys begin with `prefix`, ordered by key, as the leader has
   // them: linearizable, up to 1000 locks; more come in pages, each of which is.
   // Errors: Unavailable, FailedPrecondition.
-  void GetLocksAsync(absl::string_view prefix, LocksCallback done);
+  void GetLocksAsync(TextView prefix, LocksCallback done);
   // The same by holder, session and more.
   void FindLocksAsync(LockFilter filter, LocksCallback done);
 
   // One lock with its holders, waiters and value: linearizable, unless
   // GetOptions::local. Errors: InvalidArgument (`key`), Unavailable,
   // FailedPrecondition.
-  void GetAsync(absl::string_view key, GetOptions options, StateCallback done);
+  void GetAsync(TextView key, GetOptions options, StateCallback done);
 
   // OK if `token` held `key` at the leader at some instant of the call: for a
   // resource that cannot remember tokens (tools/docs/fencing.md). The uses of
   // one cached grant are not told apart. Errors: FailedPrecondition (it did
   // not), InvalidArgument, Unavailable.
-  void VerifyAsync(absl::string_view key, FencingToken token,
-                   StatusCallback done);
+  void VerifyAsync(TextView key, FencingToken token, StatusCallback done);
 
   // The next events of `key` from WatchOptions::from on, up to 1000; waits for
   // the first. No events: the wait has ended. Call it again with
@@ -164,13 +162,12 @@ class AsyncCoordinator {
   // InvalidArgument, ResourceExhausted (1024 watches of this member wait),
   // Unavailable (no leader has answered for LeaseOptions::request_timeout),
   // FailedPrecondition.
-  void WatchAsync(absl::string_view key, WatchOptions options,
-                  EventsCallback done);
+  void WatchAsync(TextView key, WatchOptions options, EventsCallback done);
 
   // Who waits for `key`, as the leader has it: whoever is served first comes
   // first. In pages, between which the queue may move.
   // Errors: InvalidArgument (`key`), Unavailable, FailedPrecondition.
-  void GetWaitersAsync(absl::string_view key, WaitersCallback done);
+  void GetWaitersAsync(TextView key, WaitersCallback done);
 
   // Takes `key` from whoever holds it, for administrators: its holder is told
   // `reason` (1 to 256 bytes; LossReason::kRevoked) and cannot renew it. The
@@ -180,8 +177,8 @@ class AsyncCoordinator {
   //
   // Errors: FailedPrecondition (nobody holds it, or not under `token`),
   // InvalidArgument, Unavailable, Unknown.
-  void ForceReleaseAsync(absl::string_view key, absl::string_view reason,
-                         FencingToken token, LockInfoCallback done);
+  void ForceReleaseAsync(TextView key, TextView reason, FencingToken token,
+                         LockInfoCallback done);
 
   // The members and their roles as the leader sees them: linearizable in the
   // voters; who seems alive is the leader's opinion.
@@ -194,7 +191,7 @@ class AsyncCoordinator {
   // Errors: FailedPrecondition (no such member, or several; it has no vote, or
   // leads already; there is no other voter), Unavailable (it does not answer),
   // Unknown (it has not taken over in time; it may yet).
-  void TransferLeadershipAsync(absl::string_view who, LeaderCallback done);
+  void TransferLeadershipAsync(TextView who, LeaderCallback done);
 
   // Ends the membership of another process for good, for administrators: one
   // that hangs, misbehaves, or will not come back. `who` is its name or id. Its
@@ -205,7 +202,7 @@ class AsyncCoordinator {
   //
   // Errors: FailedPrecondition (no such member, or several; this one; the
   // majority would be lost), Unavailable, Unknown.
-  void KickAsync(absl::string_view who, KickedCallback done);
+  void KickAsync(TextView who, KickedCallback done);
 
   // Releases all locks, tells the members, and calls back when that is done or
   // LeaseOptions::leave_timeout has passed. Then nothing but the destructor is
@@ -238,8 +235,7 @@ class AsyncCoordinator {
   // perhaps out of date.
   // Errors: FailedPrecondition (this node keeps no copy: of many members only
   // the voters and 16 others do; closed).
-  absl::StatusOr<std::vector<LockInfo>> GetLocksLocal(
-      absl::string_view prefix = "");
+  absl::StatusOr<std::vector<LockInfo>> GetLocksLocal(TextView prefix = "");
   // The members as this one sees them. Errors: FailedPrecondition (closed).
   absl::StatusOr<std::vector<MemberInfo>> GetMembersLocal();
   // Where this member stands, for status lines. Errors: FailedPrecondition
@@ -276,7 +272,7 @@ class AsyncCoordinator {
   const CoordinatorParts& parts() const { return *parts_; }
   const std::shared_ptr<LockService>& service() const;
   // The lock, if LockOptions::cache asks for it and the cache has it.
-  std::optional<HeldLock> TakeCached(absl::string_view key, absl::Duration ttl,
+  std::optional<HeldLock> TakeCached(TextView key, absl::Duration ttl,
                                      LockOptions& options);
 
  private:

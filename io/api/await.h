@@ -16,6 +16,7 @@
 #include "io/api/async_coordinator.h"
 #include "io/api/coordinator_options.h"
 #include "io/api/held_lock.h"
+#include "io/api/text_view.h"
 #include "io/api/time_span.h"
 
 // Calls for C++20 coroutines:
@@ -92,17 +93,15 @@ class AwaitingCoordinator {
                                Executor executor = nullptr)
       : coordinator_(coordinator), executor_(std::move(executor)) {}
 
-  Awaitable<absl::StatusOr<HeldLock>> Lock(absl::string_view key,
-                                           TimeSpan ttl) const {
+  Awaitable<absl::StatusOr<HeldLock>> Lock(TextView key, TimeSpan ttl) const {
     return Take(key, ttl, LockOptions());
   }
-  Awaitable<absl::StatusOr<HeldLock>> Lock(absl::string_view key, TimeSpan ttl,
+  Awaitable<absl::StatusOr<HeldLock>> Lock(TextView key, TimeSpan ttl,
                                            const LockOptions& options) const {
     return Take(key, ttl, options);
   }
-  Awaitable<absl::StatusOr<HeldLock>> Lock(absl::string_view key, TimeSpan ttl,
-                                           LockOptions&& options) const =
-      delete;
+  Awaitable<absl::StatusOr<HeldLock>> Lock(
+      TextView key, TimeSpan ttl, LockOptions&& options) const = delete;
 
   // `lock` outlives the wait.
   Awaitable<absl::Status> Renew(HeldLock& lock, TimeSpan ttl) const {
@@ -116,7 +115,7 @@ class AwaitingCoordinator {
   }
 
  private:
-  Awaitable<absl::StatusOr<HeldLock>> Take(absl::string_view key, TimeSpan ttl,
+  Awaitable<absl::StatusOr<HeldLock>> Take(TextView key, TimeSpan ttl,
                                            LockOptions options) const {
     std::stop_source abandon;
     const std::stop_token callers =

@@ -119,7 +119,7 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
       " and will keep trying"));
 }
 
-absl::StatusOr<HeldLock> Coordinator::Lock(absl::string_view key, TimeSpan ttl,
+absl::StatusOr<HeldLock> Coordinator::Lock(TextView key, TimeSpan ttl,
                                            LockOptions options) {
   if (std::optional<HeldLock> lock = TakeCached(key, ttl, options)) {
     return *std::move(lock);
@@ -130,8 +130,7 @@ absl::StatusOr<HeldLock> Coordinator::Lock(absl::string_view key, TimeSpan ttl,
       });
 }
 
-absl::StatusOr<HeldLock> Coordinator::TryLock(absl::string_view key,
-                                              TimeSpan ttl,
+absl::StatusOr<HeldLock> Coordinator::TryLock(TextView key, TimeSpan ttl,
                                               LockOptions options) {
   options.wait = absl::ZeroDuration();
   return Lock(key, ttl, std::move(options));
@@ -158,35 +157,32 @@ absl::Status Coordinator::Convert(HeldLock& lock, TimeSpan ttl,
   return absl::OkStatus();
 }
 
-absl::Status Coordinator::Renew(absl::string_view key, TimeSpan ttl,
-                                absl::string_view owner) {
+absl::Status Coordinator::Renew(TextView key, TimeSpan ttl, TextView owner) {
   return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
     RenewAsync(key, ttl, owner, std::move(done));
   });
 }
 
-absl::Status Coordinator::Renew(absl::string_view key, TimeSpan ttl,
+absl::Status Coordinator::Renew(TextView key, TimeSpan ttl,
                                 FencingToken token) {
   return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
     RenewAsync(key, ttl, token, std::move(done));
   });
 }
 
-absl::Status Coordinator::Release(absl::string_view key,
-                                  absl::string_view owner) {
+absl::Status Coordinator::Release(TextView key, TextView owner) {
   return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
     ReleaseAsync(key, owner, std::move(done));
   });
 }
 
-absl::Status Coordinator::Release(absl::string_view key, FencingToken token) {
+absl::Status Coordinator::Release(TextView key, FencingToken token) {
   return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
     ReleaseAsync(key, token, std::move(done));
   });
 }
 
-absl::StatusOr<std::vector<LockInfo>> Coordinator::GetLocks(
-    absl::string_view prefix) {
+absl::StatusOr<std::vector<LockInfo>> Coordinator::GetLocks(TextView prefix) {
   return RunBlocking<absl::StatusOr<std::vector<LockInfo>>>(
       service(),
       [&](LocksCallback done) { GetLocksAsync(prefix, std::move(done)); });
@@ -200,20 +196,19 @@ absl::StatusOr<std::vector<LockInfo>> Coordinator::FindLocks(
       });
 }
 
-absl::StatusOr<LockState> Coordinator::Get(absl::string_view key,
-                                           GetOptions options) {
+absl::StatusOr<LockState> Coordinator::Get(TextView key, GetOptions options) {
   return RunBlocking<absl::StatusOr<LockState>>(
       service(),
       [&](StateCallback done) { GetAsync(key, options, std::move(done)); });
 }
 
-absl::Status Coordinator::Verify(absl::string_view key, FencingToken token) {
+absl::Status Coordinator::Verify(TextView key, FencingToken token) {
   return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
     VerifyAsync(key, token, std::move(done));
   });
 }
 
-absl::StatusOr<LockEvents> Coordinator::Watch(absl::string_view key,
+absl::StatusOr<LockEvents> Coordinator::Watch(TextView key,
                                               WatchOptions options) {
   return RunBlocking<absl::StatusOr<LockEvents>>(
       service(), [&](EventsCallback done) {
@@ -221,15 +216,14 @@ absl::StatusOr<LockEvents> Coordinator::Watch(absl::string_view key,
       });
 }
 
-absl::StatusOr<std::vector<WaiterInfo>> Coordinator::GetWaiters(
-    absl::string_view key) {
+absl::StatusOr<std::vector<WaiterInfo>> Coordinator::GetWaiters(TextView key) {
   return RunBlocking<absl::StatusOr<std::vector<WaiterInfo>>>(
       service(),
       [&](WaitersCallback done) { GetWaitersAsync(key, std::move(done)); });
 }
 
-absl::StatusOr<LockInfo> Coordinator::ForceRelease(absl::string_view key,
-                                                   absl::string_view reason,
+absl::StatusOr<LockInfo> Coordinator::ForceRelease(TextView key,
+                                                   TextView reason,
                                                    FencingToken token) {
   return RunBlocking<absl::StatusOr<LockInfo>>(
       service(), [&](LockInfoCallback done) {
@@ -243,15 +237,14 @@ absl::StatusOr<std::vector<MemberInfo>> Coordinator::GetMembers() {
       [&](MembersCallback done) { GetMembersAsync(std::move(done)); });
 }
 
-absl::StatusOr<NewLeader> Coordinator::TransferLeadership(
-    absl::string_view who) {
+absl::StatusOr<NewLeader> Coordinator::TransferLeadership(TextView who) {
   return RunBlocking<absl::StatusOr<NewLeader>>(
       service(), [&](LeaderCallback done) {
         TransferLeadershipAsync(who, std::move(done));
       });
 }
 
-absl::StatusOr<KickedMember> Coordinator::Kick(absl::string_view who) {
+absl::StatusOr<KickedMember> Coordinator::Kick(TextView who) {
   return RunBlocking<absl::StatusOr<KickedMember>>(
       service(), [&](KickedCallback done) { KickAsync(who, std::move(done)); });
 }

@@ -18,6 +18,7 @@
 #include "io/api/coordinator_options.h"
 #include "io/api/held_lock.h"
 #include "io/api/run_result.h"
+#include "io/api/text_view.h"
 #include "io/api/time_span.h"
 #include "io/api/work_scope.h"
 #include "io/telemetry/log.h"
@@ -76,27 +77,25 @@ class Coordinator : public AsyncCoordinator {
   // These wait for what LockAsync() and the others call back with; the same
   // arguments and errors. Also FailedPrecondition: in a callback.
 
-  absl::StatusOr<HeldLock> Lock(absl::string_view key, TimeSpan ttl,
+  absl::StatusOr<HeldLock> Lock(TextView key, TimeSpan ttl,
                                 LockOptions options = {});
-  absl::StatusOr<HeldLock> TryLock(absl::string_view key, TimeSpan ttl,
+  absl::StatusOr<HeldLock> TryLock(TextView key, TimeSpan ttl,
                                    LockOptions options = {});
-  absl::Status Renew(absl::string_view key, TimeSpan ttl,
-                     absl::string_view owner = "");
-  absl::Status Renew(absl::string_view key, TimeSpan ttl, FencingToken token);
-  absl::Status Release(absl::string_view key, absl::string_view owner = "");
-  absl::Status Release(absl::string_view key, FencingToken token);
-  absl::StatusOr<std::vector<LockInfo>> GetLocks(absl::string_view prefix = "");
+  absl::Status Renew(TextView key, TimeSpan ttl, TextView owner = "");
+  absl::Status Renew(TextView key, TimeSpan ttl, FencingToken token);
+  absl::Status Release(TextView key, TextView owner = "");
+  absl::Status Release(TextView key, FencingToken token);
+  absl::StatusOr<std::vector<LockInfo>> GetLocks(TextView prefix = "");
   absl::StatusOr<std::vector<LockInfo>> FindLocks(LockFilter filter);
-  absl::StatusOr<LockState> Get(absl::string_view key, GetOptions options = {});
-  absl::Status Verify(absl::string_view key, FencingToken token);
-  absl::StatusOr<LockEvents> Watch(absl::string_view key, WatchOptions options);
-  absl::StatusOr<std::vector<WaiterInfo>> GetWaiters(absl::string_view key);
-  absl::StatusOr<LockInfo> ForceRelease(absl::string_view key,
-                                        absl::string_view reason,
+  absl::StatusOr<LockState> Get(TextView key, GetOptions options = {});
+  absl::Status Verify(TextView key, FencingToken token);
+  absl::StatusOr<LockEvents> Watch(TextView key, WatchOptions options);
+  absl::StatusOr<std::vector<WaiterInfo>> GetWaiters(TextView key);
+  absl::StatusOr<LockInfo> ForceRelease(TextView key, TextView reason,
                                         FencingToken token = {});
   absl::StatusOr<std::vector<MemberInfo>> GetMembers();
-  absl::StatusOr<NewLeader> TransferLeadership(absl::string_view who = "");
-  absl::StatusOr<KickedMember> Kick(absl::string_view who);
+  absl::StatusOr<NewLeader> TransferLeadership(TextView who = "");
+  absl::StatusOr<KickedMember> Kick(TextView who);
   // Then nothing but the destructor is of use.
   absl::Status Leave();
   absl::Status Shutdown();
@@ -114,14 +113,13 @@ class Coordinator : public AsyncCoordinator {
   // Leave(), Shutdown(), Close() and the destructor trip the token, and wait
   // until `fn` has returned, unless `fn` itself calls them.
   template <typename Fn>
-  RunResult<Fn> RunUnderLock(absl::string_view key, LockOptions options,
-                             Fn fn) {
+  RunResult<Fn> RunUnderLock(TextView key, LockOptions options, Fn fn) {
     return RunUnderLock(key, absl::Seconds(15), std::move(options),
                         std::move(fn));
   }
   template <typename Fn>
-  RunResult<Fn> RunUnderLock(absl::string_view key, TimeSpan ttl,
-                             LockOptions options, Fn fn);
+  RunResult<Fn> RunUnderLock(TextView key, TimeSpan ttl, LockOptions options,
+                             Fn fn);
 
  private:
   friend class CoordinatorPeer;  // tests/io/judge
@@ -136,7 +134,7 @@ class Coordinator : public AsyncCoordinator {
 };
 
 template <typename Fn>
-RunResult<Fn> Coordinator::RunUnderLock(absl::string_view key, TimeSpan ttl,
+RunResult<Fn> Coordinator::RunUnderLock(TextView key, TimeSpan ttl,
                                         LockOptions options, Fn fn) {
   options.renew = true;
   const Grant::ImpliedRenewal renewal = {options.max_hold,

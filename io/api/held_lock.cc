@@ -108,13 +108,13 @@ void HeldLock::RenewAsync(TimeSpan ttl, StatusCallback done) {
              });
 }
 
-absl::Status HeldLock::SetValue(absl::string_view value, ValueOptions options) {
+absl::Status HeldLock::SetValue(TextView value, ValueOptions options) {
   return RunBlocking<absl::Status>(service_, [&](StatusCallback done) {
     SetValueAsync(value, std::move(options), std::move(done));
   });
 }
 
-void HeldLock::SetValueAsync(absl::string_view value, ValueOptions options,
+void HeldLock::SetValueAsync(TextView value, ValueOptions options,
                              StatusCallback done) {
   HeldClaim claim = ClaimOf(*grant_);
   if (!options.key.empty()) claim.key = std::move(options.key);
@@ -157,7 +157,7 @@ void HeldLock::ReleaseAsync(StatusCallback done) {
   PostRelease(*service_, *grant_, std::move(done), std::move(release));
 }
 
-absl::StatusOr<bool> HeldLock::HandOver(absl::string_view heir) {
+absl::StatusOr<bool> HeldLock::HandOver(TextView heir) {
   // As in Release().
   if (!service_->is_forked() && service_->IsOnThread()) {
     HandOverAsync(heir, [](auto) {});
@@ -167,8 +167,7 @@ absl::StatusOr<bool> HeldLock::HandOver(absl::string_view heir) {
 }
 
 void HeldLock::HandOverAsync(
-    absl::string_view heir,
-    absl::AnyInvocable<void(absl::StatusOr<bool>)> done) {
+    TextView heir, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) {
   if (service_->is_forked()) return done(service_->ClosedError());
   if (heir.empty() || heir.size() > limits::kNameBytesMax) {
     return PostCall(*service_, std::move(done), [](auto done) {

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
+#include "io/api/text_view.h"
 #include "io/api/time_span.h"
 #include "io/service/grant.h"
 
@@ -98,9 +99,8 @@ class [[nodiscard]] HeldLock {
   // can read. Of two calls the later one counts.
   // Errors: FailedPrecondition (lost), InvalidArgument (too long; not held as
   // kExclusive or kProtectedWrite), ResourceExhausted, Unavailable, Unknown.
-  absl::Status SetValue(absl::string_view value, ValueOptions options = {});
-  void SetValueAsync(absl::string_view value, ValueOptions options,
-                     StatusCallback done);
+  absl::Status SetValue(TextView value, ValueOptions options = {});
+  void SetValueAsync(TextView value, ValueOptions options, StatusCallback done);
 
   // Every later SetValue() acts as with ValueOptions::stays.
   void KeepValues() { grant_->KeepValues(); }
@@ -119,8 +119,8 @@ class [[nodiscard]] HeldLock {
   // the lock out of turn. False: no such waiter could have it, and the queue is
   // served as usual. Errors: also InvalidArgument (`heir` has not 1 to 64
   // bytes; the lock stays held).
-  absl::StatusOr<bool> HandOver(absl::string_view heir);
-  void HandOverAsync(absl::string_view heir,
+  absl::StatusOr<bool> HandOver(TextView heir);
+  void HandOverAsync(TextView heir,
                      absl::AnyInvocable<void(absl::StatusOr<bool>)> done);
 
   // Lets go of the handle and keeps the lock, until it is released by its key

@@ -11,6 +11,7 @@ IO_HEADERS = [
     "//io/api:held_lock.h",
     "//io/api:lock_query.h",
     "//io/api:run_result.h",
+    "//io/api:text_view.h",
     "//io/api:time_span.h",
     "//io/api:version.h",
     "//io/api:work_scope.h",

@@ -9,7 +9,7 @@
 
 namespace cachalot {
 
-Barrier::Barrier(Coordinator* coordinator, absl::string_view name)
+Barrier::Barrier(Coordinator* coordinator, TextView name)
     : coordinator_(coordinator), key_(absl::StrCat("barrier/", name)) {}
 
 absl::Status Barrier::Set(absl::string_view value) {
@@ -33,7 +33,7 @@ absl::Status Barrier::Wait(TimeSpan wait, std::stop_token stop) const {
                     opens);
 }
 
-DoubleBarrier::DoubleBarrier(Coordinator* coordinator, absl::string_view name,
+DoubleBarrier::DoubleBarrier(Coordinator* coordinator, TextView name,
                              std::string party, size_t parties, TimeSpan ttl)
     : coordinator_(coordinator),
       prefix_(absl::StrCat("double-barrier/", name, "/")),

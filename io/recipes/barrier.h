@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
+#include "io/api/text_view.h"
 #include "io/api/time_span.h"
 
 namespace cachalot {
@@ -21,7 +22,7 @@ namespace cachalot {
 class Barrier {
  public:
   // `coordinator` is not owned and outlives the barrier.
-  Barrier(Coordinator* coordinator, absl::string_view name);
+  Barrier(Coordinator* coordinator, TextView name);
 
   // Errors: those of Coordinator::Lock() and HeldLock::SetValue().
   absl::Status Close() { return Set("closed"); }
@@ -51,9 +52,8 @@ class DoubleBarrier {
  public:
   // `coordinator` is not owned and outlives the barrier.
   // `party` is its own name, up to 64 bytes: after a restart it counts once.
-  DoubleBarrier(Coordinator* coordinator, absl::string_view name,
-                std::string party, size_t parties,
-                TimeSpan ttl = absl::Seconds(15));
+  DoubleBarrier(Coordinator* coordinator, TextView name, std::string party,
+                size_t parties, TimeSpan ttl = absl::Seconds(15));
 
   // Waits until all have entered. After an error this party has not.
   // Errors: those of Coordinator::Lock(); FailedPrecondition (entered before,

@@ -100,7 +100,7 @@ class CronDriver {
 
 }  // namespace
 
-absl::Status RunCronJob(Coordinator& coordinator, absl::string_view name,
+absl::Status RunCronJob(Coordinator& coordinator, TextView name,
                         const CronSchedule& schedule,
                         absl::FunctionRef<absl::Status(const CronRun&)> job,
                         const CronOptions& options) {
@@ -122,8 +122,7 @@ absl::Status RunCronJob(Coordinator& coordinator, absl::string_view name,
 }
 
 absl::Status RunCron(
-    Coordinator& coordinator, absl::string_view name,
-    const CronSchedule& schedule,
+    Coordinator& coordinator, TextView name, const CronSchedule& schedule,
     absl::FunctionRef<void(absl::Time tick, const HeldLock& lock)> job,
     const CronOptions& options) {
   const auto run = [job](const CronRun& due) {

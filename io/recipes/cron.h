@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
+#include "io/api/text_view.h"
 #include "io/api/time_span.h"
 #include "io/recipes/cron_schedule.h"
 
@@ -47,13 +48,12 @@ struct CronRun {
 // a leader. Errors: InvalidArgument, ResourceExhausted, FailedPrecondition
 // (closed).
 absl::Status RunCron(
-    Coordinator& coordinator, absl::string_view name,
-    const CronSchedule& schedule,
+    Coordinator& coordinator, TextView name, const CronSchedule& schedule,
     absl::FunctionRef<void(absl::Time tick, const HeldLock& lock)> job,
     const CronOptions& options = {});
 
 // The same for a job that can fail. An error counts as exit code 1.
-absl::Status RunCronJob(Coordinator& coordinator, absl::string_view name,
+absl::Status RunCronJob(Coordinator& coordinator, TextView name,
                         const CronSchedule& schedule,
                         absl::FunctionRef<absl::Status(const CronRun&)> job,
                         const CronOptions& options = {});

@@ -107,7 +107,7 @@ absl::Status Election::Campaign(TimeSpan wait, std::stop_token stop) {
   return absl::OkStatus();
 }
 
-absl::Status Election::Proclaim(absl::string_view value) {
+absl::Status Election::Proclaim(TextView value) {
   std::shared_ptr<HeldLock> held;
   {
     const absl::MutexLock lock(&mutex_);

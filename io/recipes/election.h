@@ -19,6 +19,7 @@
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
 #include "io/api/lock_query.h"
+#include "io/api/text_view.h"
 #include "io/api/time_span.h"
 
 namespace cachalot {
@@ -79,7 +80,7 @@ class Election {
   // Tells observers `value`, up to 4076 bytes: the leader's address, for
   // example. Errors: FailedPrecondition (it does not lead), those of
   // HeldLock::SetValue().
-  absl::Status Proclaim(absl::string_view value) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status Proclaim(TextView value) ABSL_LOCKS_EXCLUDED(mutex_);
   // Lets the next one lead. Without effect if this one does not.
   // Errors: Unavailable, Unknown (the next one may have to wait for the lease).
   absl::Status Resign() ABSL_LOCKS_EXCLUDED(mutex_);

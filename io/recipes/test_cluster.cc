@@ -19,7 +19,7 @@ absl::StatusOr<TestCluster> TestCluster::Start() {
   return TestCluster(*std::move(member));
 }
 
-absl::Status TestCluster::Lose(absl::string_view key) {
+absl::Status TestCluster::Lose(TextView key) {
   absl::Status revoked =
       coordinator_->ForceRelease(key, "lost in a test").status();
   if (!revoked.ok()) return revoked;

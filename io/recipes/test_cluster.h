@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "io/api/coordinator.h"
+#include "io/api/text_view.h"
 
 namespace cachalot {
 
@@ -26,7 +27,7 @@ class TestCluster {
   // Takes the lock from all its holders. Returns once they have lost it, with
   // LossReason::kRevoked.
   // Errors: FailedPrecondition (nobody holds it).
-  absl::Status Lose(absl::string_view key);
+  absl::Status Lose(TextView key);
 
  private:
   explicit TestCluster(std::unique_ptr<Coordinator> coordinator)

@@ -17,15 +17,14 @@ constexpr size_t kTriesPerLook = 64;
 }  // namespace
 
 // The queue "a" must not have the items of "a/b".
-WorkQueue::WorkQueue(Coordinator* coordinator, absl::string_view name,
-                     TimeSpan ttl)
+WorkQueue::WorkQueue(Coordinator* coordinator, TextView name, TimeSpan ttl)
     : coordinator_(coordinator),
       prefix_(absl::StrCat(
           "queue/", absl::StrReplaceAll(name, {{"%", "%25"}, {"/", "%2F"}}),
           "/")),
       ttl_(ttl) {}
 
-absl::Status WorkQueue::Put(absl::string_view id, absl::string_view work) {
+absl::Status WorkQueue::Put(TextView id, TextView work) {
   if (work.empty()) return absl::InvalidArgumentError("the work item is empty");
   const std::string key = absl::StrCat(prefix_, id);
   const absl::Status is_there =

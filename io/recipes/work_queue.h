@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
+#include "io/api/text_view.h"
 #include "io/api/time_span.h"
 
 namespace cachalot {
@@ -24,13 +25,13 @@ class WorkQueue {
  public:
   // `coordinator` is not owned and outlives the queue. `ttl`: how soon another
   // worker gets the item of one that died.
-  WorkQueue(Coordinator* coordinator, absl::string_view name,
+  WorkQueue(Coordinator* coordinator, TextView name,
             TimeSpan ttl = absl::Seconds(15));
 
   // `work` has 1 to 4096 bytes. After Unknown, put it again under the same id.
   // Errors: AlreadyExists (the queue has that id), InvalidArgument, those of
   // Coordinator::Lock() and HeldLock::SetValue().
-  absl::Status Put(absl::string_view id, absl::string_view work);
+  absl::Status Put(TextView id, TextView work);
   // Takes the free item with the lowest id, and waits if there is none. Its
   // lock is kept renewed, and SetValue() on it replaces the work that the next
   // worker would get. Errors: DeadlineExceeded, Cancelled,
