@@ -77,14 +77,26 @@ class Coordinator : public AsyncCoordinator {
   // These wait for what LockAsync() and the others call back with; the same
   // arguments and errors. Also FailedPrecondition: in a callback.
 
+  // The lock is held only while the result exists, so keep the result:
+  // `Lock(key, ttl).ok()` releases the lock at once.
   absl::StatusOr<HeldLock> Lock(TextView key, TimeSpan ttl,
                                 LockOptions options = {});
   absl::StatusOr<HeldLock> TryLock(TextView key, TimeSpan ttl,
                                    LockOptions options = {});
-  absl::Status Renew(TextView key, TimeSpan ttl, TextView owner = "");
+  absl::Status Renew(TextView key, TimeSpan ttl, TextView owner);
   absl::Status Renew(TextView key, TimeSpan ttl, FencingToken token);
-  absl::Status Release(TextView key, TextView owner = "");
+  absl::Status Release(TextView key, TextView owner);
   absl::Status Release(TextView key, FencingToken token);
+  // These two always fail, because a key does not identify the holder.
+  [[deprecated("keep the result of Lock(), and call its Renew()")]] absl::Status
+  Renew(TextView key, TimeSpan ttl) {
+    return Renew(key, ttl, "");
+  }
+  [[deprecated(
+      "keep the result of Lock(), and call its Release()")]] absl::Status
+  Release(TextView key) {
+    return Release(key, "");
+  }
   absl::StatusOr<std::vector<LockInfo>> GetLocks(TextView prefix = "");
   absl::StatusOr<std::vector<LockInfo>> FindLocks(LockFilter filter);
   absl::StatusOr<LockState> Get(TextView key, GetOptions options = {});

@@ -196,7 +196,7 @@ TEST_P(BothModesTest, OwnersDoNotShareALockByAccident) {
   options.owner = "mine";
   absl::StatusOr<HeldLock> lock = member(0).Lock("key", LongTtl(), options);
   ASSERT_TRUE(lock.ok());
-  EXPECT_TRUE(absl::IsInvalidArgument(member(0).Release("key")));
+  EXPECT_TRUE(absl::IsInvalidArgument(member(0).Release("key", "")));
   EXPECT_TRUE(
       absl::IsPermissionDenied(member(0).Renew("key", LongTtl(), "yours")));
   EXPECT_TRUE(absl::IsFailedPrecondition(member(1).Release("key", "mine")));
@@ -335,7 +335,7 @@ TEST_P(BothModesTest, CallbacksMayCallOnButNotBlock) {
   absl::StatusOr<std::vector<MemberInfo>> members;
   absl::Status released = absl::UnknownError("not called");
   member(0).LockAsync("key", LongTtl(), {}, [&](absl::StatusOr<HeldLock> lock) {
-    blocking = member(0).Release("key");
+    blocking = member(0).Release("key", "");
     members = member(0).GetMembersLocal();
     lock->ReleaseAsync([&](absl::Status status) {
       released = std::move(status);

@@ -98,11 +98,15 @@ TEST_F(OwnershipTest, AKeyAloneIsNoProof) {
   options.on_change = changes.callback();
   const HeldLock winner = Take("pool", std::move(options));
   EXPECT_FALSE(member_->TryLock("pool", LongTtl()).ok());
-  ExpectAskedForProof(member_->Release("pool"));
+  ExpectAskedForProof(member_->Release("pool", ""));
   ExpectAskedForProof(member_->Release("pool", FencingToken()));
-  ExpectAskedForProof(member_->Renew("pool", LongTtl()));
+  ExpectAskedForProof(member_->Renew("pool", LongTtl(), ""));
   ExpectAskedForProof(member_->Renew("pool", LongTtl(), FencingToken()));
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+  ExpectAskedForProof(member_->Renew("pool", LongTtl()));
   ExpectAskedForProof(member_->Release("nobody's"));
+#pragma GCC diagnostic pop
   EXPECT_EQ(winner.state(), Belief::kHeld);
   EXPECT_THAT(changes.all(), IsEmpty());
 }
