@@ -151,6 +151,7 @@ class Grant {
   // True the first time. One release for each grant, by its holder and to the
   // engine, is never refused: there are no more of them than grants.
   bool BeginHoldersRelease() { return !is_release_asked_.exchange(true); }
+  bool is_released() const { return is_release_asked_.load(); }
 
   // --- For the driver's thread ----------------------------------------------
 

@@ -70,6 +70,15 @@ absl::StatusOr<FencingToken> GrantTable::FindByOwner(const HeldClaim& claim) {
              : absl::PermissionDeniedError(HeldByAnother(*oldest, claim));
 }
 
+std::vector<std::string> GrantTable::ListKeys(
+    absl::FunctionRef<bool(const Grant&)> matches) const {
+  std::vector<std::string> keys;
+  for (const auto& [token, grant] : grants_) {
+    if (!grant->is_released() && matches(*grant)) keys.push_back(grant->key());
+  }
+  return keys;
+}
+
 void GrantTable::DropGrant(const Grant& grant) {
   grants_.Erase(grant.token());
   if (!unindexed_.Take(grant.token()).has_value()) {

@@ -6,8 +6,10 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/container/btree_set.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "engine/base/chunked_map.h"
 #include "engine/types/action.h"
@@ -48,6 +50,9 @@ class GrantTable {
   }
   // Errors: those of LockService::Find().
   absl::StatusOr<FencingToken> FindByOwner(const HeldClaim& claim);
+  // The keys of the grants that `matches`, except those that are released.
+  std::vector<std::string> ListKeys(
+      absl::FunctionRef<bool(const Grant&)> matches) const;
   const auto& all() const { return grants_; }
 
  private:

@@ -14,6 +14,7 @@
 #include "engine/jobs/job_status.h"
 #include "engine/types/limits.h"
 #include "engine/types/survival.h"
+#include "io/service/end_log.h"
 #include "io/service/service_log.h"
 
 namespace cachalot {
@@ -290,6 +291,7 @@ Answer LockService::StopUnlessNeeded(bool is_needed) {
 void LockService::FinishWork(std::thread::id caller, WorkDrain::Next next) {
   const auto awaited = work_.Begin(grants_, caller, std::move(next));
   if (awaited.empty() && !work_.has_runners()) return work_.Advance(grants_);
+  ScheduleWaitReport();
   for (const std::shared_ptr<Grant>& grant : awaited) {
     if (grant->is_cached() && cache_.Recall(grant->token())) {
       GiveBack(*grant);
@@ -354,6 +356,7 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
   gate_.NoteLeaving();
   if (!shutdown_.Begin(std::move(done), how)) return;
   holder_wait_ = wait;
+  ScheduleWaitReport();
   custodian_.Call<&Custodian::BeginLeave>(
       custodian_.ReadClock(),
       Custodian::LeaveTerms{.reason = reason,
@@ -377,6 +380,26 @@ void LockService::LeaveIfDue() {
       custodian_.custodian().MayLeave(custodian_.now())) {
     shutdown_.Proceed();
   }
+}
+
+void LockService::ScheduleWaitReport() {
+  if (grants_.all().size() == 0) return;
+  report_wait_at_ =
+      std::min(report_wait_at_, ReadClock().fast + absl::Seconds(1));
+}
+
+void LockService::ReportWait() {
+  report_wait_at_ = FastInstant::Never();
+  const bool awaits_work = work_.is_draining();
+  if (!awaits_work && !shutdown_.awaits_holders()) return;
+  std::vector<std::string> keys = grants_.ListKeys([&](const Grant& grant) {
+    return awaits_work ? grant.worker() != std::thread::id()
+                       : grant.is_loss_told();
+  });
+  if (keys.empty()) return;
+  LogOrPrint(
+      driver_->log(), LogEvent::kEndWaiting,
+      WithKeys("the shutdown waits for the holders of ", std::move(keys)));
 }
 
 absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {
@@ -482,8 +505,14 @@ void LockService::Deliver(const NotifyHolder& notice) {
   const bool is_revoked = !has_ended && notice.reason != LossReason::kNone;
   if (!grant->is_loss_told()) {
     const Belief belief = is_revoked ? Belief::kLost : notice.belief;
-    LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
-              belief, notice.reason, notice.text);
+    // A member that leaves takes the lock from a holder who still uses it.
+    if (is_revoked && !grant->is_released() && !grant->is_cached()) {
+      LogLoss(driver_->log(), grant->key(), grant->owner(), grant->token(),
+              notice.reason, notice.text);
+    } else {
+      LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
+                belief, notice.reason, notice.text);
+    }
     grant->Change(belief, notice.reason, notice.text);
   }
   if (is_forked()) return;
@@ -532,7 +561,11 @@ void LockService::OnLeaveRefused(const LeaveRefused& refused) {
     custodian_.Call<&Custodian::Stay>();
   }
   LogLeaveRefused(driver_->log(), refused.reason);
-  for (AnswerCallback& done : callers) done(RefuseToLeave(refused.reason));
+  Answer refusal = RefuseToLeave(refused.reason);
+  absl::StrAppend(&refusal.text,
+                  ". The attempt has ended its locks, waits and scheduled "
+                  "jobs, so start them again");
+  for (AnswerCallback& done : callers) done(Answer(refusal));
 }
 
 void LockService::OnLeft() {
@@ -545,6 +578,7 @@ void LockService::OnTurnEnded(const Now& now) {
   custodian_.OnTurnEnded(now);
   if (!is_forked()) work_.Advance(grants_);
   if (!is_forked()) LeaveIfDue();
+  if (report_wait_at_ <= now.fast && !is_forked()) ReportWait();
 }
 
 }  // namespace cachalot

@@ -1,5 +1,6 @@
 #ifndef IO_SERVICE_LOCK_SERVICE_H_
 #define IO_SERVICE_LOCK_SERVICE_H_
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -213,6 +214,9 @@ class LockService : private EngineDriver::Delegate,
   Answer StopUnlessNeeded(bool is_needed);
   void ReportIfUnread(const Grant& grant);
   void LeaveIfDue();
+  // Logs for which locks the end waits, if it still waits after a second.
+  void ScheduleWaitReport();
+  void ReportWait();
   // Answers all that is in flight, and tells holders that their locks are lost.
   void AbandonCalls();
   void AbandonGrants();
@@ -234,7 +238,7 @@ class LockService : private EngineDriver::Delegate,
   void OnLeaveRefused(const LeaveRefused& refused) override;
   void OnTurnEnded(const Now& now) override;
   FastInstant NextDeadline() const override {
-    return custodian_.NextDeadline();
+    return std::min(custodian_.NextDeadline(), report_wait_at_);
   }
 
   CallGate gate_;
@@ -255,6 +259,7 @@ class LockService : private EngineDriver::Delegate,
   Standing standing_;
   ShutdownSequence shutdown_;
   HolderWait holder_wait_ = HolderWait::kNone;
+  FastInstant report_wait_at_ = FastInstant::Never();
   SeedProblems seed_problems_;
   std::string state_dir_;
 };

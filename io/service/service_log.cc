@@ -209,18 +209,25 @@ void LogBelief(Logger* log, absl::string_view key, absl::string_view owner,
         return made;
       });
       return;
-    case Belief::kLost: {
-      const LogEvent event =
-          IsGivenUp(reason) ? LogEvent::kLockReleased : LogEvent::kLockLost;
-      LogTo(log, event, [&] {
-        LogText made =
-            text(event == LogEvent::kLockLost ? "lost " : "gave up ");
+    case Belief::kLost:
+      if (!IsGivenUp(reason))
+        return LogLoss(log, key, owner, token, reason, words);
+      LogTo(log, LogEvent::kLockReleased, [&] {
+        LogText made = text("gave up ");
         AddReason(made, reason, words);
         return made;
       });
       return;
-    }
   }
+}
+
+void LogLoss(Logger* log, absl::string_view key, absl::string_view owner,
+             FencingToken token, LossReason reason, absl::string_view words) {
+  LogTo(log, LogEvent::kLockLost, [&] {
+    LogText made = DescribeGrant("lost ", key, owner, token);
+    AddReason(made, reason, words);
+    return made;
+  });
 }
 
 }  // namespace cachalot

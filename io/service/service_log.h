@@ -43,6 +43,8 @@ void LogBelief(Logger* log, absl::string_view key, absl::string_view owner,
 std::string NameAdminRequest(const Request& request);
 void LogAdminRequest(Logger* log, const std::string& request,
                      const std::string& by, const Answer& answer);
+void LogLoss(Logger* log, absl::string_view key, absl::string_view owner,
+             FencingToken token, LossReason reason, absl::string_view words);
 
 }  // namespace cachalot
 

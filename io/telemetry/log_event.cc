@@ -119,6 +119,7 @@ constexpr LogEventInfo kEvents[] = {
      "features, finalizes_in_ms"},
     {kUpgradeFinalized, kWarning, "upgrade_finalized", "features"},
     {kAdminRequest, kInfo, "admin_request", "request, by, outcome"},
+    {kEndWaiting, kWarning, "end_waiting", "keys"},
 };
 
 }  // namespace

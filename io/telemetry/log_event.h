@@ -106,6 +106,7 @@ enum class LogEvent : uint8_t {
   kUpgradeScheduled,
   kUpgradeFinalized,
   kAdminRequest,
+  kEndWaiting,
 };
 
 struct LogEventInfo {
