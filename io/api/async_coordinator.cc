@@ -204,7 +204,7 @@ AsyncCoordinator::AsyncCoordinator(std::unique_ptr<CoordinatorParts> parts)
     : parts_(std::move(parts)) {}
 
 AsyncCoordinator::~AsyncCoordinator() {
-  if (service()->is_forked()) {
+  if (service()->is_forked() || parts_->is_left_running) {
     KeepForever(service());
     KeepForever(std::shared_ptr<LocalServer>(std::move(parts_->local_server)));
     KeepForever(std::shared_ptr<SeedWatch>(std::move(parts_->seeds)));
@@ -218,6 +218,11 @@ AsyncCoordinator::~AsyncCoordinator() {
   // Locks may keep the service, and with it the log, for longer.
   if (parts_->log != nullptr) parts_->log->Stop(absl::InfiniteDuration());
   service()->driver().ReleaseResources();
+}
+
+void AsyncCoordinator::LeaveRunning() {
+  parts_->is_left_running = true;
+  if (parts_->log != nullptr) parts_->log->Stop(Logger::kLastWordsMax);
 }
 
 const std::shared_ptr<LockService>& AsyncCoordinator::service() const {

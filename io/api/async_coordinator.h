@@ -265,6 +265,10 @@ class AsyncCoordinator {
   // callback is an error that aborts the program.
   ~AsyncCoordinator();
 
+  // For exit(): the destructor does not stop the member, because that could
+  // release a lock under which another thread still works.
+  void LeaveRunning();
+
   enum class Ending { kLeave, kShutdown, kClose };
   // The work of `waiter`, the thread that blocks until `done`, is not awaited.
   void End(Ending ending, std::thread::id waiter, StatusCallback done);

@@ -13,6 +13,8 @@
 #include "engine/types/survival.h"
 #include "io/api/coordinator_parts.h"
 #include "io/service/blocking.h"
+#include "io/service/end_log.h"
+#include "io/service/exit_watch.h"
 #include "io/service/lock_service.h"
 #include "io/service/seed_watch.h"
 #include "io/telemetry/survival_text.h"
@@ -37,20 +39,38 @@ absl::StatusOr<std::unique_ptr<Coordinator>> Coordinator::Over(
 
 namespace {
 
+template <typename Begin>
+std::shared_future<absl::Status> BeginEnd(Begin begin) {
+  std::promise<absl::Status> promise;
+  std::shared_future<absl::Status> end = promise.get_future();
+  begin([promise = std::move(promise)](absl::Status status) mutable {
+    promise.set_value(std::move(status));
+  });
+  return end;
+}
+
+// RunBlocking() for a wait that depends on holders, which may be stuck.
+template <typename Begin>
+absl::Status AwaitHolders(const std::shared_ptr<LockService>& service,
+                          Begin begin) {
+  if (!IsExiting() || service->is_forked() || service->IsOnThread())
+    return RunBlocking<absl::Status>(service, std::move(begin));
+  const std::shared_future<absl::Status> end = BeginEnd(std::move(begin));
+  if (AwaitUnlessExitIsOverdue(end)) return end.get();
+  return absl::DeadlineExceededError(
+      "exit() waits no longer for the holders of locks; their locks stay held "
+      "until the process has ended");
+}
+
 // Waits for the end that `begin(done)` begins. That end waits for all work, so
 // work that calls for it waits only once it has returned.
 template <typename Begin>
 absl::Status AwaitEnd(const std::shared_ptr<LockService>& service,
                       Begin begin) {
   WorkScope* const work = WorkScope::Outermost(*service);
-  if (work == nullptr)
-    return RunBlocking<absl::Status>(service, std::move(begin));
-  std::promise<absl::Status> promise;
-  const std::shared_future<absl::Status> end = promise.get_future();
+  if (work == nullptr) return AwaitHolders(service, std::move(begin));
+  const std::shared_future<absl::Status> end = BeginEnd(std::move(begin));
   work->Defer(end);
-  begin([promise = std::move(promise)](absl::Status status) mutable {
-    promise.set_value(std::move(status));
-  });
   // A refusal is known after one turn of the driver.
   RunBlocking<absl::Status>(service, [&](StatusCallback done) {
     PostAlways(*service, std::move(done),
@@ -69,16 +89,20 @@ Coordinator::Coordinator(std::unique_ptr<CoordinatorParts> parts)
 Coordinator::~Coordinator() {
   if (service()->is_forked() || !service()->work().Close()) return;
   WorkScope::AbandonAll(*service());
-  RunBlocking<absl::Status>(service(), [this](StatusCallback done) {
-    PostAlways(*service(), std::move(done),
-               [service = service().get(),
-                caller = std::this_thread::get_id()](StatusCallback done) {
-                 service->FinishWork(caller,
-                                     [done = std::move(done)](bool) mutable {
-                                       done(absl::OkStatus());
-                                     });
-               });
-  }).IgnoreError();
+  const absl::Status finished =
+      AwaitHolders(service(), [this](StatusCallback done) {
+        PostAlways(*service(), std::move(done),
+                   [service = service().get(),
+                    caller = std::this_thread::get_id()](StatusCallback done) {
+                     service->FinishWork(
+                         caller, [done = std::move(done)](bool) mutable {
+                           done(absl::OkStatus());
+                         });
+                   });
+      });
+  if (!absl::IsDeadlineExceeded(finished)) return;
+  PrintWithoutWaiting(finished.message());
+  LeaveRunning();
 }
 
 absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {

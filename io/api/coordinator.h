@@ -55,7 +55,9 @@ class Coordinator : public AsyncCoordinator {
       CoordinatorOptions options);
 
   // Waits for RunUnderLock() and RunCron() in other threads, as Shutdown()
-  // does. Then it stops, as ~AsyncCoordinator() says.
+  // does. Then it stops, as ~AsyncCoordinator() says. Within exit(), it waits
+  // for at most 10 s; locks that are still in use then last until the process
+  // has ended.
   ~Coordinator();
 
   // Waits until locks can be taken. Not needed: a Lock() waits by itself.

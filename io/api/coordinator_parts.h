@@ -27,6 +27,7 @@ struct CoordinatorParts {
   std::unique_ptr<LocalServer> local_server;     // may be null
   std::unique_ptr<CredentialFiles> credentials;  // null of CreatePartsOver()
   bool is_client = false;                        // CoordinatorOptions::agent
+  bool is_left_running = false;  // AsyncCoordinator::LeaveRunning()
 };
 
 enum class Threading {

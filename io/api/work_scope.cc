@@ -8,6 +8,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "io/api/coordinator.h"
 #include "io/os/fork_guard.h"
+#include "io/service/exit_watch.h"
 #include "io/service/lock_service.h"
 
 namespace cachalot {
@@ -41,6 +42,7 @@ class DeferredEnds {
 
   void Complete() {
     if (fork_guard_.IsForked()) return;
+    NoteExit();
     std::unique_lock lock(mutex_);
     const auto services = services_;
     lock.unlock();
@@ -91,7 +93,7 @@ void WorkScope::CountAsRunner(bool is_runner) {
 void WorkScope::AwaitEnds() {
   // Each turn advances the drain.
   if (service_->work().is_closed()) static_cast<void>(service_->Post([] {}));
-  for (const auto& end : ends_) end.wait();
+  for (const auto& end : ends_) AwaitUnlessExitIsOverdue(end);
 }
 
 void WorkScope::AbandonAll(LockService& service) {

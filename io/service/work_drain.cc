@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "io/service/exit_watch.h"
+
 namespace cachalot {
 namespace {
 
@@ -46,14 +48,20 @@ std::vector<WorkScope*> WorkDrain::ListScopes() {
   return scopes;
 }
 
+// exit() runs handlers and destructors in the reverse order of their
+// registration. By the first work, a static that owns the member is registered.
+void WorkDrain::NoteWork() {
+  if (!has_work_.exchange(true)) WatchForExit();
+}
+
 void WorkDrain::CountRunner(int change) {
-  has_work_ = true;
+  NoteWork();
   runners_ += change;
 }
 
 // Each of these two writes before it reads, so one of them sees the other.
 bool WorkDrain::BeginWork(std::thread::id thread, Grant& grant) {
-  has_work_ = true;
+  NoteWork();
   grant.BeginWork(thread);
   return !is_closed_;
 }

@@ -67,6 +67,8 @@ class WorkDrain {
     Next next;
   };
 
+  void NoteWork();
+
   std::atomic<bool> has_work_{false};
   std::atomic<bool> is_closed_{false};
   std::atomic<int> runners_{0};
