@@ -461,6 +461,13 @@ void AsyncCoordinator::KickAsync(TextView who, KickedCallback done) {
       });
 }
 
+void AsyncCoordinator::DrainAsync(TimeSpan timeout, StatusCallback done) {
+  PostAlways(*service(), std::move(done),
+             [service = service().get(), timeout](StatusCallback done) {
+               service->drain().Begin(timeout, std::move(done));
+             });
+}
+
 void AsyncCoordinator::LeaveAsync(StatusCallback done) {
   End(Ending::kLeave, {}, std::move(done));
 }

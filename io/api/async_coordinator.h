@@ -204,6 +204,21 @@ class AsyncCoordinator {
   // majority would be lost), Unavailable, Unknown.
   void KickAsync(TextView who, KickedCallback done);
 
+  // Shuts this member or client down without disturbing its holders.
+  //
+  // From now on, acquires are refused with FailedPrecondition, waits and
+  // watches end, and Election::Lead() and RunCron() return after their work.
+  // Held locks stay renewed and usable. After the last release it does what
+  // CloseAsync() does, and calls back.
+  //
+  // At `timeout` it begins that close, and calls back at once. Only then are
+  // the remaining holders told to stop. None of their locks passes on before it
+  // is released or its validity has ended.
+  //
+  // Errors: DeadlineExceeded (names the locks that were still held),
+  // FailedPrecondition (destroyed meanwhile).
+  void DrainAsync(TimeSpan timeout, StatusCallback done);
+
   // Releases all locks, tells the members, and calls back when that is done or
   // LeaseOptions::leave_timeout has passed. Then nothing but the destructor is
   // of use. Before that, all holders are told. It waits for the programs at the

@@ -87,18 +87,24 @@ Coordinator::Coordinator(std::unique_ptr<CoordinatorParts> parts)
     : AsyncCoordinator(std::move(parts)) {}
 
 Coordinator::~Coordinator() {
-  if (service()->is_forked() || !service()->work().Close()) return;
+  if (service()->is_forked()) return;
+  // A client that stops releases its locks, so it must wait for the handles
+  // that have outlasted a drain.
+  const bool has_holders = service()->drain().has_left_holders();
+  if (!service()->work().Close() && !has_holders) return;
   WorkScope::AbandonAll(*service());
+  const auto finish = [service = service().get(), has_holders,
+                       caller =
+                           std::this_thread::get_id()](StatusCallback done) {
+    auto next = [done = std::move(done)](auto&&) mutable {
+      done(absl::OkStatus());
+    };
+    if (has_holders) return service->Shutdown(std::move(next), caller);
+    service->FinishWork(caller, std::move(next));
+  };
   const absl::Status finished =
-      AwaitHolders(service(), [this](StatusCallback done) {
-        PostAlways(*service(), std::move(done),
-                   [service = service().get(),
-                    caller = std::this_thread::get_id()](StatusCallback done) {
-                     service->FinishWork(
-                         caller, [done = std::move(done)](bool) mutable {
-                           done(absl::OkStatus());
-                         });
-                   });
+      AwaitHolders(service(), [&](StatusCallback done) {
+        PostAlways(*service(), std::move(done), finish);
       });
   if (!absl::IsDeadlineExceeded(finished)) return;
   PrintWithoutWaiting(finished.message());
@@ -271,6 +277,12 @@ absl::StatusOr<NewLeader> Coordinator::TransferLeadership(TextView who) {
 absl::StatusOr<KickedMember> Coordinator::Kick(TextView who) {
   return RunBlocking<absl::StatusOr<KickedMember>>(
       service(), [&](KickedCallback done) { KickAsync(who, std::move(done)); });
+}
+
+absl::Status Coordinator::Drain(TimeSpan timeout) {
+  return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
+    DrainAsync(timeout, std::move(done));
+  });
 }
 
 absl::Status Coordinator::Leave() {

@@ -110,7 +110,8 @@ class Coordinator : public AsyncCoordinator {
   absl::StatusOr<std::vector<MemberInfo>> GetMembers();
   absl::StatusOr<NewLeader> TransferLeadership(TextView who = "");
   absl::StatusOr<KickedMember> Kick(TextView who);
-  // Then nothing but the destructor is of use.
+  // Then nothing but the destructor is of use. Drain() is the way to shut down.
+  absl::Status Drain(TimeSpan timeout);
   absl::Status Leave();
   absl::Status Shutdown();
   absl::Status Close();

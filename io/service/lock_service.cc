@@ -69,10 +69,6 @@ Answer Left() {
   return {.outcome = Outcome::kLeaving, .text = "this member has left"};
 }
 
-Answer Leaving() {
-  return Refused(Outcome::kLeaving, "this member is leaving the cluster");
-}
-
 Answer Refusal(const absl::Status& status) {
   return {.outcome = absl::IsInvalidArgument(status) ? Outcome::kInvalid
                                                      : Outcome::kNotHeld,
@@ -122,13 +118,20 @@ void LockService::Stop() {
   AbandonCalls();
   AbandonGrants();
   work_.Abandon();
+  drain_.Abandon();
+}
+
+Answer LockService::Ending() const {
+  return Refused(Outcome::kLeaving,
+                 drain_.has_begun()
+                     ? "this process is draining, and begins nothing new"
+                     : "this member is leaving the cluster");
 }
 
 void LockService::Acquire(RequestId request, AcquireRequest&& body,
                           HoldTerms&& terms, GrantCallback done) {
   if (shutdown_.has_left()) return done(Left(), nullptr);
-  if (work_.is_draining() && !IsJobStatus(body.key))
-    return done(Leaving(), nullptr);
+  if (is_ending() && !IsJobStatus(body.key)) return done(Ending(), nullptr);
   if (std::string fault = FindFault(body, terms); !fault.empty()) {
     return done(Refused(Outcome::kInvalid, std::move(fault)), nullptr);
   }
@@ -227,7 +230,7 @@ void LockService::Verify(std::string key, FencingToken token,
 
 void LockService::Watch(RequestId request, WatchRequest body,
                         AnswerCallback done) {
-  if (work_.is_draining()) return done(Leaving());
+  if (is_ending()) return done(Ending());
   Submit({.id = request.value(), .what = std::move(body)},
          {std::move(done), /*is_read=*/true});
 }
@@ -299,8 +302,27 @@ void LockService::FinishWork(std::thread::id caller, WorkDrain::Next next) {
       grant->Change(Belief::kSuspect, LossReason::kLeft);
     }
   }
-  // The work may be waiting for one of these. A question that is no watch
-  // cannot be withdrawn.
+  // The work may be waiting for a lock or an event.
+  EndWaits();
+}
+
+bool LockService::HasOpenChanges() const {
+  for (const auto& [request, question] : questions_) {
+    if (!question.is_read) return true;
+  }
+  return false;
+}
+
+void LockService::RecallCachedLocks() {
+  std::vector<std::shared_ptr<Grant>> idle;
+  for (const auto& [token, grant] : grants_.all()) {
+    if (grant->is_cached() && cache_.Recall(token)) idle.push_back(grant);
+  }
+  for (const std::shared_ptr<Grant>& grant : idle) GiveBack(*grant);
+}
+
+// A question that is no watch cannot be withdrawn.
+void LockService::EndWaits() {
   std::vector<RequestId> waits;
   for (const auto& [request, acquisition] : acquisitions_) {
     if (!IsJobStatus(acquisition.key)) waits.push_back(request);
@@ -322,7 +344,8 @@ void LockService::Leave(AnswerCallback done, std::thread::id caller) {
   FinishWork(
       caller, [this, how, done = std::move(done)](bool is_stopped) mutable {
         if (is_stopped) return done(Closed(Outcome::kUnknown));
-        Leave(std::move(done), LossReason::kLeft, how, HolderWait::kAsTold);
+        Leave(std::move(done), LossReason::kLeft, how,
+              drain_.has_begun() ? HolderWait::kValidity : HolderWait::kAsTold);
       });
 }
 
@@ -333,6 +356,8 @@ void LockService::Leave(AnswerCallback done, bool is_forced) {
 
 void LockService::Shutdown(AnswerCallback done, std::thread::id caller,
                            HolderWait wait) {
+  // A drain has promised its holders their validity.
+  if (drain_.has_begun()) wait = HolderWait::kValidity;
   FinishWork(caller,
              [this, wait, done = std::move(done)](bool is_stopped) mutable {
                if (is_stopped) return done(Closed(Outcome::kUnknown));
@@ -350,7 +375,7 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
                         bool hands_over) {
   // Before any holder loses its lock.
   if (const std::string obstacle = FindObstacle(how); !obstacle.empty()) {
-    if (!work_.is_draining()) work_.Reopen();
+    if (!is_ending()) work_.Reopen();
     return done(RefuseToLeave(obstacle));
   }
   gate_.NoteLeaving();
@@ -474,8 +499,7 @@ void LockService::Deliver(EmbedderEvent&& event) {
 
 void LockService::Deliver(AnswerRequest& answered) {
   auto& [request, answer] = answered;
-  if (work_.is_draining() && answer.outcome == Outcome::kWithdrawn)
-    answer = Leaving();
+  if (answer.outcome == Outcome::kWithdrawn && is_ending()) answer = Ending();
   if (std::optional<Question> question = questions_.Take(request)) {
     return question->done(std::move(answer));
   }
@@ -557,7 +581,7 @@ void LockService::OnLeaveRefused(const LeaveRefused& refused) {
   std::vector<AnswerCallback> callers = shutdown_.OnRefused();
   if (!shutdown_.has_begun()) {
     gate_.NoteStaying();
-    work_.Reopen();
+    if (!drain_.has_begun()) work_.Reopen();
     custodian_.Call<&Custodian::Stay>();
   }
   LogLeaveRefused(driver_->log(), refused.reason);
@@ -576,6 +600,7 @@ void LockService::OnLeft() {
 
 void LockService::OnTurnEnded(const Now& now) {
   custodian_.OnTurnEnded(now);
+  if (drain_.has_begun() && !is_forked()) drain_.Advance(now.fast);
   if (!is_forked()) work_.Advance(grants_);
   if (!is_forked()) LeaveIfDue();
   if (report_wait_at_ <= now.fast && !is_forked()) ReportWait();

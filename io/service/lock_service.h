@@ -30,6 +30,7 @@
 #include "io/service/custodian_driver.h"
 #include "io/service/grant.h"
 #include "io/service/grant_table.h"
+#include "io/service/holder_drain.h"
 #include "io/service/lock_cache.h"
 #include "io/service/shutdown_sequence.h"
 #include "io/service/work_drain.h"
@@ -102,6 +103,7 @@ class LockService : private EngineDriver::Delegate,
 
   LockCache& cache() { return cache_; }
   WorkDrain& work() { return work_; }
+  HolderDrain& drain() { return drain_; }
   const Address& address() const { return address_; }
   const std::string& name() const { return name_; }
   const ProcessNames& process_names() const { return process_names_; }
@@ -135,6 +137,12 @@ class LockService : private EngineDriver::Delegate,
   // Tells the work of the library to stop, except that of `caller`, and ends
   // all waits. Calls `next` when the locks of that work have ended.
   void FinishWork(std::thread::id caller, WorkDrain::Next next);
+  // Withdraws all acquires and watches.
+  void EndWaits();
+  // Whether a request that is no read, such as a release, awaits its answer.
+  bool HasOpenChanges() const;
+  // Releases each cached lock when it has no use.
+  void RecallCachedLocks();
 
   // How long a member that leaves waits for the locks of its own process.
   enum class HolderWait { kNone, kAsTold, kValidity };
@@ -198,6 +206,9 @@ class LockService : private EngineDriver::Delegate,
   LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
               const CallerLimits& limits);
 
+  // Whether acquires and watches are refused, and with which answer.
+  bool is_ending() const { return work_.is_draining() || drain_.has_begun(); }
+  Answer Ending() const;
   void Submit(ClientRequest&& request);
   void Submit(ClientRequest&& request, Question&& question);
   // Null, after it has called `done`, if `claim` names no grant.
@@ -238,7 +249,8 @@ class LockService : private EngineDriver::Delegate,
   void OnLeaveRefused(const LeaveRefused& refused) override;
   void OnTurnEnded(const Now& now) override;
   FastInstant NextDeadline() const override {
-    return std::min(custodian_.NextDeadline(), report_wait_at_);
+    return std::min(
+        {custodian_.NextDeadline(), drain_.NextDeadline(), report_wait_at_});
   }
 
   CallGate gate_;
@@ -258,6 +270,7 @@ class LockService : private EngineDriver::Delegate,
   CustodianDriver custodian_;
   Standing standing_;
   ShutdownSequence shutdown_;
+  HolderDrain drain_{*this, grants_};
   HolderWait holder_wait_ = HolderWait::kNone;
   FastInstant report_wait_at_ = FastInstant::Never();
   SeedProblems seed_problems_;

@@ -120,6 +120,7 @@ constexpr LogEventInfo kEvents[] = {
     {kUpgradeFinalized, kWarning, "upgrade_finalized", "features"},
     {kAdminRequest, kInfo, "admin_request", "request, by, outcome"},
     {kEndWaiting, kWarning, "end_waiting", "keys"},
+    {kDrainTimedOut, kWarning, "drain_timed_out", "keys"},
 };
 
 }  // namespace

@@ -107,6 +107,7 @@ enum class LogEvent : uint8_t {
   kUpgradeFinalized,
   kAdminRequest,
   kEndWaiting,
+  kDrainTimedOut,
 };
 
 struct LogEventInfo {
