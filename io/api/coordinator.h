@@ -138,6 +138,7 @@ class Coordinator : public AsyncCoordinator {
 
  private:
   friend class CoordinatorPeer;  // tests/io/judge
+  friend class Election;
   friend class RunnerScope;
 
   // A coordinator of what `driver` runs, with the part of the options that is

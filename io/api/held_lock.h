@@ -129,6 +129,7 @@ class [[nodiscard]] HeldLock {
 
  private:
   friend class Coordinator;
+  friend class Election;
   friend class WorkQueue;
   friend class WorkScope;
 

@@ -9,6 +9,7 @@ room(
         "//io/api",
         "//io/os",
         "//io/service",
+        "//io/telemetry",
         "@com_google_absl//absl/cleanup",
     ],
 )

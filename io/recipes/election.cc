@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "io/recipes/election_term.h"
 #include "io/recipes/watch_until.h"
 #include "io/service/grant.h"
 
@@ -16,25 +17,6 @@ constexpr absl::string_view kKeyPrefix = "election/";
 constexpr size_t kNameBytesMax = 1000;
 
 }  // namespace
-
-// The stop token of one leadership. That of its lock trips for good, although
-// the lock may recover from a suspicion.
-class Election::Term {
- public:
-  std::stop_source source() {
-    const absl::MutexLock lock(&mutex_);
-    return source_;
-  }
-  // A change of `held` that this misses finds the new source.
-  void Resume(const HeldLock& held) {
-    const absl::MutexLock lock(&mutex_);
-    if (source_.stop_requested() && held.state() == Belief::kHeld) source_ = {};
-  }
-
- private:
-  absl::Mutex mutex_;
-  std::stop_source source_ ABSL_GUARDED_BY(mutex_);
-};
 
 Leadership Leadership::Of(const LockState& lock) {
   if (lock.holders.empty()) return {};
@@ -72,7 +54,7 @@ absl::Status Election::Campaign(TimeSpan wait, std::stop_token stop) {
   if (!named.ok()) return named;
   {
     const absl::MutexLock lock(&mutex_);
-    if (is_campaigning_) {
+    if (is_campaigning_ || is_in_lead_) {
       return absl::FailedPreconditionError(
           "this candidate is already campaigning in another thread");
     }
@@ -83,7 +65,10 @@ absl::Status Election::Campaign(TimeSpan wait, std::stop_token stop) {
     is_campaigning_ = true;
   }
   TakeLock();
+  return Acquire(wait, std::move(stop));
+}
 
+absl::Status Election::Acquire(TimeSpan wait, std::stop_token stop) {
   LockOptions options;
   options.wait = wait;
   options.stop = std::move(stop);
@@ -120,6 +105,11 @@ absl::Status Election::Proclaim(TextView value) {
 }
 
 absl::Status Election::Resign() {
+  if (const absl::MutexLock lock(&mutex_); is_in_lead_) {
+    return absl::FailedPreconditionError(
+        "Lead() resigns when its work has returned: trip its shutdown token, "
+        "or return from the work");
+  }
   std::shared_ptr<HeldLock> lock = TakeLock();
   if (lock == nullptr || lock->state() == Belief::kLost) {
     return absl::OkStatus();

@@ -6,6 +6,7 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <type_traits>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
@@ -35,6 +36,10 @@ struct ElectionOptions {
   // candidate notices first and campaigns again. As LockOptions::on_change: on
   // the member's thread, must not block or throw.
   std::function<void(LossReason)> on_lost;
+  // Replaces the end of the process if the work of Lead() has not returned in
+  // time. A successor may then start beside that work. Called on another
+  // thread, once for each leadership; must not throw.
+  std::function<void()> on_overrun;
 };
 
 // Who leads, as observers see it.
@@ -56,8 +61,11 @@ struct Leadership {
 // "election/NAME". Thread-safe.
 //
 //   Election election(coordinator.get(), "scheduler");
-//   if (election.Campaign().ok()) Schedule(election.stop_token());
-//   election.Resign();
+//   absl::Status led = election.Lead(
+//       [](const HeldLock& held, std::stop_token stop) {
+//         while (!stop.stop_requested()) Tick(held.token());
+//       },
+//       shutdown);
 class Election {
  public:
   // `coordinator` is not owned and outlives the election. `name` has 1 to 1000
@@ -68,6 +76,36 @@ class Election {
   ~Election();
   Election(const Election&) = delete;
   Election& operator=(const Election&) = delete;
+
+  // Campaigns, and calls `work(const HeldLock&, std::stop_token)` in this
+  // thread while this candidate leads. `work` returns nothing or a status.
+  //
+  // The token trips at `shutdown`, at any end of the coordinator, such as
+  // Drain(), and when the leadership is in danger or lost. Lead() resigns only
+  // after `work` has returned or thrown. It campaigns again if the leadership
+  // was in danger or lost, and otherwise returns the result of `work`. After a
+  // shutdown, Cancelled and FailedPrecondition count as OK.
+  //
+  // If `work` has not returned when a tenth of the validity is left, or 1 s if
+  // that is less, Lead() ENDS THE PROCESS with exit code 70, so that no
+  // successor starts beside it. See ElectionOptions::on_overrun.
+  //
+  // Errors: those of `work`; those of Campaign() that a retry cannot cure.
+  template <typename Work>
+  absl::Status Lead(Work&& work, std::stop_token shutdown = {}) {
+    const auto with_status = [&](const HeldLock& held, std::stop_token stop) {
+      if constexpr (std::is_void_v<decltype(work(held, stop))>) {
+        work(held, stop);
+        return absl::OkStatus();
+      } else {
+        return absl::Status(work(held, stop));
+      }
+    };
+    return RunLeader(with_status, shutdown);
+  }
+
+  // Campaign() and Resign() are the steps of Lead(), without its protection:
+  // Shutdown() lets a successor start while the caller still works.
 
   // Waits until this candidate leads, in the order of arrival; at once if it
   // does, and then a leader that is no longer suspect has a new stop_token().
@@ -82,7 +120,8 @@ class Election {
   // HeldLock::SetValue().
   absl::Status Proclaim(TextView value) ABSL_LOCKS_EXCLUDED(mutex_);
   // Lets the next one lead. Without effect if this one does not.
-  // Errors: Unavailable, Unknown (the next one may have to wait for the lease).
+  // Errors: Unavailable, Unknown (the next one may have to wait for the lease),
+  // FailedPrecondition (during Lead()).
   absl::Status Resign() ABSL_LOCKS_EXCLUDED(mutex_);
 
   // By a fresh look at the clock: right even if this process was paused.
@@ -107,7 +146,14 @@ class Election {
 
  private:
   class Term;
+  class LeaderLoop;
+  using LeaderWork =
+      absl::FunctionRef<absl::Status(const HeldLock&, std::stop_token)>;
 
+  absl::Status RunLeader(LeaderWork work, const std::stop_token& shutdown);
+  // Waits for the lock, and makes it that of this object.
+  absl::Status Acquire(TimeSpan wait, std::stop_token stop)
+      ABSL_LOCKS_EXCLUDED(mutex_);
   // Errors: InvalidArgument.
   absl::Status CheckName() const;
   // Takes the lock out of this object: it must not be given up under `mutex_`,
@@ -120,6 +166,7 @@ class Election {
 
   mutable absl::Mutex mutex_;
   bool is_campaigning_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_in_lead_ ABSL_GUARDED_BY(mutex_) = false;
   std::shared_ptr<HeldLock> lock_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<Term> term_ ABSL_GUARDED_BY(mutex_);  // of `lock_`
 };

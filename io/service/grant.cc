@@ -29,6 +29,11 @@ absl::Duration Grant::Remaining(FastInstant now) {
   return absl::ZeroDuration();
 }
 
+FastInstant Grant::ValidUntil() const {
+  const int64_t end = std::min(lease_end_.load(), session_end_->load());
+  return std::min(FastInstant::FromNanoseconds(end), end_at_loss_.load());
+}
+
 absl::Duration Grant::LeaseRemaining(FastInstant now) {
   if (Remaining(now) == absl::ZeroDuration()) return absl::ZeroDuration();
   if (is_use()) return cached_->LeaseRemaining(now);
@@ -72,6 +77,7 @@ void Grant::LoseBecause(LossReason reason, absl::string_view text) {
 
 void Grant::Change(Belief belief, LossReason reason, absl::string_view text) {
   if (belief == Belief::kLost) {
+    if (!is_use()) end_at_loss_.store(ValidUntil());
     LoseBecause(reason, text);
     Trip();
     if (is_loss_told_) return;

@@ -91,6 +91,9 @@ class Grant {
   // `now` must be a fresh reading. Once zero, always zero: who was told that
   // a lock is lost is not told later that it was not.
   absl::Duration Remaining(FastInstant now);
+  // Until when nobody else gets the lock unless it is released. Unlike
+  // Remaining(), a revocation does not shorten it. REQUIRES: not is_use().
+  FastInstant ValidUntil() const;
   // To be called before the application is told Remaining().
   void NoteRead();
   // The thread in which the library runs work under the lock; none: no work.
@@ -183,6 +186,8 @@ class Grant {
       cached_;  // of a use, which has no ends of its own
   const std::shared_ptr<const SessionEnd> session_end_;
   std::atomic<int64_t> lease_end_;
+  // ValidUntil() when the loss was told. The session goes on without the lock.
+  std::atomic<FastInstant> end_at_loss_{FastInstant::Never()};
   std::atomic<bool> was_read_{false};
   std::atomic<std::thread::id> worker_{};
   std::atomic<Belief> belief_{Belief::kHeld};

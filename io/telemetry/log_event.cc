@@ -121,6 +121,8 @@ constexpr LogEventInfo kEvents[] = {
     {kAdminRequest, kInfo, "admin_request", "request, by, outcome"},
     {kEndWaiting, kWarning, "end_waiting", "keys"},
     {kDrainTimedOut, kWarning, "drain_timed_out", "keys"},
+    {kLeadInterrupted, kWarning, "lead_interrupted", "key, reason"},
+    {kLeadOverrun, kError, "lead_overrun", "key, token"},
 };
 
 }  // namespace

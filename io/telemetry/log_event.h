@@ -108,6 +108,8 @@ enum class LogEvent : uint8_t {
   kAdminRequest,
   kEndWaiting,
   kDrainTimedOut,
+  kLeadInterrupted,
+  kLeadOverrun,
 };
 
 struct LogEventInfo {
