@@ -1,6 +1,5 @@
 // What the end of a member or a client does to the work under its locks.
 
-#include <filesystem>
 #include <functional>
 #include <future>
 #include <memory>
@@ -16,47 +15,13 @@
 #include "io/api/coordinator.h"
 #include "io/recipes/cron.h"
 #include "io/recipes/work_queue.h"
-#include "tests/io/testing/three_members.h"
-#include "tests/runner/socket_path.h"
+#include "tests/io/thin/member_or_client.h"
 
 namespace cachalot {
 namespace {
 
-using Owned = std::unique_ptr<Coordinator>;
-
-void AwaitStop(const std::stop_token& stop) {
-  absl::Notification is_told;
-  const std::stop_callback on_stop(stop, [&] { is_told.Notify(); });
-  EXPECT_TRUE(is_told.WaitForNotificationWithTimeout(LongWait()));
-}
-
-// The parameter says whether the process is a client, or a member.
-class EndingTest : public ThreeMembers,
-                   public testing::WithParamInterface<bool> {
+class EndingTest : public MemberOrClient {
  protected:
-  static constexpr absl::Duration kTtl = absl::Seconds(2);
-
-  ~EndingTest() override { std::filesystem::remove(socket_); }
-
-  Owned StartMember(const std::string& name, const std::string& socket = "") {
-    CoordinatorOptions options = Member({ann_->address().ToString()});
-    options.local_socket = socket;
-    options.vote = VotePolicy::kNever;
-    return Start(name, std::move(options));
-  }
-  Owned StartProcess() {
-    return GetParam() ? StartFounder({.agent = socket_}) : StartMember("own");
-  }
-  // Whether nobody else gets the lock for so long.
-  bool StaysHeld(const std::string& key, absl::Duration time) {
-    const absl::Time end = absl::Now() + LongWait();
-    absl::Status status;
-    // On a busy machine, a short wait may end before the leader has answered.
-    do {
-      status = ann_->Lock(key, LongTtl(), {.wait = time}).status();
-    } while (absl::IsUnavailable(status) && absl::Now() < end);
-    return absl::IsDeadlineExceeded(status);
-  }
   // The function goes on for `time` after it was told to stop.
   void EndUnderWork(const std::function<void(Owned&)>& end, absl::Duration time,
                     const LockOptions& options = {}) {
@@ -75,12 +40,7 @@ class EndingTest : public ThreeMembers,
     EXPECT_TRUE(worker.get().value());
     EXPECT_TRUE(ann_->Lock("key", LongTtl(), {.wait = LongWait()}).ok());
   }
-
-  const std::string socket_ = TestSocketPath("ending.sock");
-  Owned agent_ = StartMember("agent", socket_);
 };
-
-constexpr absl::Duration kBriefly = absl::Milliseconds(200);
 
 void ShutDown(Owned& process) { EXPECT_TRUE(process->Shutdown().ok()); }
 
