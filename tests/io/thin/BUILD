@@ -9,6 +9,7 @@ room_tests(
         "//io/api",
         "//io/local",
         "//io/recipes",
+        "//io/telemetry",
         "//io/thin",
         "//tests/io/testing",
     ],

@@ -11,6 +11,7 @@
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 #include "engine/jobs/job_status.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/recipes/cron.h"
@@ -23,9 +24,9 @@ namespace {
 class EndingTest : public MemberOrClient {
  protected:
   // The function goes on for `time` after it was told to stop.
-  void EndUnderWork(const std::function<void(Owned&)>& end, absl::Duration time,
-                    const LockOptions& options = {}) {
-    Owned process = StartProcess();
+  void EndUnderWork(const std::function<void(OwnedCoordinator&)>& end,
+                    absl::Duration time, const LockOptions& options = {}) {
+    OwnedCoordinator process = StartProcess();
     absl::Notification works;
     auto worker = std::async(std::launch::async, [&, own = process.get()] {
       return own->RunUnderLock("key", kTtl, options,
@@ -42,21 +43,25 @@ class EndingTest : public MemberOrClient {
   }
 };
 
-void ShutDown(Owned& process) { EXPECT_TRUE(process->Shutdown().ok()); }
+void ShutDown(OwnedCoordinator& process) {
+  EXPECT_TRUE(process->Shutdown().ok());
+}
 
 TEST_P(EndingTest, WorkKeepsItsLockBeyondItsLease) {
   EndUnderWork(ShutDown, kTtl + kBriefly);
 }
 
 TEST_P(EndingTest, EveryEndWaitsForWork) {
-  EndUnderWork([](Owned& own) { EXPECT_TRUE(own->Leave().ok()); }, kBriefly);
-  EndUnderWork([](Owned& own) { EXPECT_TRUE(own->Close().ok()); }, kBriefly);
+  EndUnderWork([](OwnedCoordinator& own) { EXPECT_TRUE(own->Leave().ok()); },
+               kBriefly);
+  EndUnderWork([](OwnedCoordinator& own) { EXPECT_TRUE(own->Close().ok()); },
+               kBriefly);
   EndUnderWork(ShutDown, kBriefly, {.cache = true});
-  EndUnderWork([](Owned& own) { own.reset(); }, kBriefly);
+  EndUnderWork([](OwnedCoordinator& own) { own.reset(); }, kBriefly);
 }
 
 TEST_P(EndingTest, TheEndInterruptsTheWaitsOfWork) {
-  const Owned process = StartProcess();
+  const OwnedCoordinator process = StartProcess();
   const HeldLock other = ann_->Lock("other", LongTtl()).value();
   auto worker = std::async(std::launch::async, [&] {
     return process->RunUnderLock(
@@ -68,7 +73,7 @@ TEST_P(EndingTest, TheEndInterruptsTheWaitsOfWork) {
 }
 
 TEST_P(EndingTest, WorkThatEndsItsOwnProcessKeepsItsLock) {
-  const Owned process = StartProcess();
+  const OwnedCoordinator process = StartProcess();
   const auto end = [&](const std::string& key) {
     EXPECT_TRUE(process->Shutdown().ok());
     return StaysHeld(key, kBriefly);
@@ -89,7 +94,7 @@ TEST_P(EndingTest, WorkThatEndsItsOwnProcessKeepsItsLock) {
 }
 
 TEST_P(EndingTest, AScheduledRunKeepsItsLock) {
-  const Owned process = StartProcess();
+  const OwnedCoordinator process = StartProcess();
   absl::Notification runs;
   auto runner = std::async(std::launch::async, [&] {
     return RunCron(*process, "job", CronSchedule::Parse("@every 1s").value(),
@@ -105,7 +110,7 @@ TEST_P(EndingTest, AScheduledRunKeepsItsLock) {
 }
 
 TEST_P(EndingTest, WorkKeepsALockThatItHasConverted) {
-  const Owned process = StartProcess();
+  const OwnedCoordinator process = StartProcess();
   absl::Notification works;
   auto worker = std::async(std::launch::async, [&] {
     return process->RunUnderLock("key", {}, [&](HeldLock& lock) {
@@ -121,7 +126,7 @@ TEST_P(EndingTest, WorkKeepsALockThatItHasConverted) {
 }
 
 TEST_P(EndingTest, WorkKeepsALockThatAHelperHasConvertedInAnotherHandle) {
-  const Owned process = StartProcess();
+  const OwnedCoordinator process = StartProcess();
   std::future<absl::Status> end;
   const auto work = [&](HeldLock& lock) {
     HeldLock moved = std::move(lock);
@@ -137,7 +142,7 @@ TEST_P(EndingTest, WorkKeepsALockThatAHelperHasConvertedInAnotherHandle) {
 }
 
 TEST_P(EndingTest, ALockThatTheLibraryRenewsStaysRenewedWhenConverted) {
-  const Owned process = StartProcess();
+  const OwnedCoordinator process = StartProcess();
   WorkQueue queue(process.get(), "queue");
   ASSERT_TRUE(queue.Put("item", "payload").ok());
   HeldLock item = queue.Claim(LongWait()).value();
@@ -150,7 +155,7 @@ TEST_P(EndingTest, ALockThatTheLibraryRenewsStaysRenewedWhenConverted) {
 }
 
 TEST_P(EndingTest, AConversionKeepsTheBoundsOfTheRenewal) {
-  const Owned process = StartProcess();
+  const OwnedCoordinator process = StartProcess();
   const auto hang = [&](HeldLock& lock) {
     EXPECT_TRUE(process->Convert(lock, kTtl, {}).ok());
     return StaysHeld("key", LongWait());
@@ -161,7 +166,7 @@ TEST_P(EndingTest, AConversionKeepsTheBoundsOfTheRenewal) {
 }
 
 TEST_P(EndingTest, AConvertedLockStillKeepsItsValues) {
-  const Owned process = StartProcess();
+  const OwnedCoordinator process = StartProcess();
   HeldLock lock = process->Lock("key", LongTtl()).value();
   lock.KeepValues();
   ASSERT_TRUE(process->Convert(lock, LongTtl(), {}).ok());
@@ -171,7 +176,7 @@ TEST_P(EndingTest, AConvertedLockStillKeepsItsValues) {
 }
 
 TEST_P(EndingTest, TheLastRunKeepsItsResult) {
-  const Owned process = StartProcess();
+  const OwnedCoordinator process = StartProcess();
   const auto job = [&](const CronRun&) {
     EXPECT_TRUE(process->Close().ok());
     return absl::InternalError("");
@@ -185,7 +190,7 @@ TEST_P(EndingTest, TheLastRunKeepsItsResult) {
 }
 
 TEST_P(EndingTest, ARunThatWasToldToStopIsNotRetried) {
-  const Owned process = StartProcess();
+  const OwnedCoordinator process = StartProcess();
   std::future<absl::Status> closed;
   const auto job = [&](const CronRun& run) {
     closed = std::async(std::launch::async, [&] { return process->Close(); });
@@ -203,7 +208,7 @@ TEST_P(EndingTest, ARunThatWasToldToStopIsNotRetried) {
 
 // As exit() does with a static coordinator.
 TEST_P(EndingTest, AScheduledRunMayDestroyItsCoordinator) {
-  Owned process = StartProcess();
+  OwnedCoordinator process = StartProcess();
   EXPECT_TRUE(absl::IsFailedPrecondition(
       RunCron(*process, "job", CronSchedule::Parse("@every 100ms").value(),
               [&](absl::Time, const HeldLock&) { process.reset(); })));
@@ -211,7 +216,7 @@ TEST_P(EndingTest, AScheduledRunMayDestroyItsCoordinator) {
 }
 
 TEST_P(EndingTest, TheDestructorCompletesAShutdownThatItsWorkHasBegun) {
-  Owned process = StartProcess();
+  OwnedCoordinator process = StartProcess();
   const auto work = [&] {
     EXPECT_TRUE(process->Shutdown().ok());
     process.reset();
@@ -222,7 +227,7 @@ TEST_P(EndingTest, TheDestructorCompletesAShutdownThatItsWorkHasBegun) {
 }
 
 TEST_P(EndingTest, AnIdleRunnerLeavesItsTicksToOthersWhileWorkEnds) {
-  Owned process = StartProcess();
+  OwnedCoordinator process = StartProcess();
   auto runner = std::async(std::launch::async, [own = process.get()] {
     return RunCron(*own, "job", CronSchedule::Parse("@yearly").value(),
                    [](absl::Time, const HeldLock&) {});
@@ -245,7 +250,7 @@ TEST_P(EndingTest, AnIdleRunnerLeavesItsTicksToOthersWhileWorkEnds) {
 
 TEST_P(EndingTest, CloseWaitsForAHandleAndShutdownDoesNot) {
   for (const bool waits : {true, false}) {
-    const Owned process = StartProcess();
+    const OwnedCoordinator process = StartProcess();
     std::optional<HeldLock> lock = process->Lock("key", LongTtl()).value();
     auto end = std::async(std::launch::async, [&] {
       return waits ? process->Close() : process->Shutdown();
@@ -255,6 +260,29 @@ TEST_P(EndingTest, CloseWaitsForAHandleAndShutdownDoesNot) {
     lock.reset();
     EXPECT_TRUE(end.get().ok());
   }
+}
+
+TEST_P(EndingTest, ACloseLogsTheLossAndTheLockThatItWaitsFor) {
+  const OwnedCoordinator process = StartProcess();
+  std::optional<HeldLock> lock = process->Lock("slow", LongTtl()).value();
+  auto end = std::async(std::launch::async, [&] { return process->Close(); });
+  EXPECT_THAT(AwaitLog(LogEvent::kEndWaiting), testing::EndsWith(" slow"));
+  EXPECT_THAT(FindLog(LogEvent::kLockLost), testing::HasSubstr("slow"));
+  lock.reset();
+  EXPECT_TRUE(end.get().ok());
+}
+
+TEST_P(EndingTest, AShutdownLogsTheWorkThatItWaitsFor) {
+  const OwnedCoordinator process = StartProcess();
+  const HeldLock plain = process->Lock("plain", LongTtl()).value();
+  std::future<absl::Status> end;
+  const auto work = [&] {
+    end = std::async(std::launch::async, [&] { return process->Shutdown(); });
+    return AwaitLog(LogEvent::kEndWaiting);
+  };
+  EXPECT_THAT(process->RunUnderLock("slow", {}, work).value(),
+              testing::EndsWith("holders of slow"));
+  EXPECT_TRUE(end.get().ok());
 }
 
 INSTANTIATE_TEST_SUITE_P(MemberAndClient, EndingTest, testing::Bool());

@@ -11,12 +11,13 @@
 #include "absl/time/clock.h"
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
+#include "tests/io/testing/kept_log.h"
 #include "tests/io/testing/three_members.h"
 #include "tests/runner/socket_path.h"
 
 namespace cachalot {
 
-using Owned = std::unique_ptr<Coordinator>;
+using OwnedCoordinator = std::unique_ptr<Coordinator>;
 
 inline void AwaitStop(const std::stop_token& stop) {
   absl::Notification is_told;
@@ -32,14 +33,36 @@ class MemberOrClient : public ThreeMembers,
 
   ~MemberOrClient() override { std::filesystem::remove(socket_); }
 
-  Owned StartMember(const std::string& name, const std::string& socket = "") {
+  OwnedCoordinator StartMember(const std::string& name,
+                               const std::string& socket = "") {
     CoordinatorOptions options = Member({ann_->address().ToString()});
     options.local_socket = socket;
     options.vote = VotePolicy::kNever;
     return Start(name, std::move(options));
   }
-  Owned StartProcess() {
-    return GetParam() ? StartFounder({.agent = socket_}) : StartMember("own");
+  OwnedCoordinator StartProcess() {
+    CoordinatorOptions options = {.agent = socket_};
+    if (!GetParam()) {
+      options = Member({ann_->address().ToString()});
+      options.vote = VotePolicy::kNever;
+    }
+    options.log = log_.Function();
+    return Start("own", std::move(options));
+  }
+  // The message of the first `event` that such a process logs; empty if none.
+  std::string AwaitLog(LogEvent event) {
+    std::string message;
+    Eventually([&] {
+      message = FindLog(event);
+      return !message.empty();
+    });
+    return message;
+  }
+  std::string FindLog(LogEvent event) {
+    for (const LogRecord& record : log_.Records()) {
+      if (record.event == event) return record.message;
+    }
+    return "";
   }
   // Whether nobody else gets the lock for so long.
   bool StaysHeld(const std::string& key, absl::Duration time) {
@@ -52,8 +75,9 @@ class MemberOrClient : public ThreeMembers,
     return absl::IsDeadlineExceeded(status);
   }
 
+  KeptLog log_;
   const std::string socket_ = TestSocketPath("ending.sock");
-  Owned agent_ = StartMember("agent", socket_);
+  OwnedCoordinator agent_ = StartMember("agent", socket_);
 };
 
 inline constexpr absl::Duration kBriefly = absl::Milliseconds(200);

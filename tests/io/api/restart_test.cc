@@ -1,0 +1,46 @@
+// What a service meets when it starts again.
+
+#include <filesystem>
+#include <memory>
+#include <string>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "io/api/coordinator.h"
+#include "tests/io/testing/members.h"
+
+namespace cachalot {
+namespace {
+
+TEST(RestartTest, AHandleKeepsNeitherThePortNorTheDirectoryOfItsMember) {
+  CoordinatorOptions options = Founder();
+  options.data_dir = testing::TempDir() + "/handle_remains";
+  std::unique_ptr<Coordinator> member = StartFounder(options);
+  HeldLock lock = member->Lock("key", LongTtl()).value();
+  options.bind = member->address().ToString();
+  options.seeds = {options.bind};
+  options.bootstrap = false;
+  member.reset();
+
+  EXPECT_EQ(Coordinator::Create(options).status(), absl::OkStatus());
+  EXPECT_EQ(lock.remaining(), absl::ZeroDuration());
+  EXPECT_TRUE(absl::IsFailedPrecondition(lock.Release()));
+  std::filesystem::remove_all(options.data_dir);
+}
+
+TEST(RestartTest, ConnectNamesAQuarantine) {
+  CoordinatorOptions options = Founder();
+  options.bootstrap = false;
+  options.lease.session_ttl = absl::Minutes(1);
+  const auto member = Coordinator::Create(options).value();
+  const absl::Time end = absl::Now() + LongWait();
+  while (member->GetStatus()->quarantine == absl::ZeroDuration())
+    ASSERT_TRUE(!member->Connect(absl::Milliseconds(10)).ok() &&
+                absl::Now() < end);
+  const absl::Status status = member->Connect(absl::ZeroDuration());
+  EXPECT_TRUE(absl::IsDeadlineExceeded(status));
+  EXPECT_THAT(std::string(status.message()), testing::HasSubstr("quarantine"));
+}
+
+}  // namespace
+}  // namespace cachalot
