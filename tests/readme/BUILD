@@ -1,8 +1,8 @@
 load("//tools/build:room.bzl", "room")
 load("//tools/build:room_tests.bzl", "room_tests")
 
-# The README's program, compiled as it stands there but for its address: the
-# test must not fight others for a port.
+# The README's program, compiled as it stands there but for its address and its
+# directory: the test must not fight others for them.
 genrule(
     name = "quick_start_source",
     srcs = ["//:README.md"],
@@ -10,7 +10,7 @@ genrule(
     cmd = """
       { echo '#include "tests/readme/quick_start.h"';
         sed -n '/^```cpp$$/,/^```$$/p' $< | sed -n '2,/^```$$/p' | sed '$$d' |
-          sed 's/int main()/int QuickStart()/; s/"localhost:7946"/OwnAddress()/'; } > $@
+          sed 's/int main()/int QuickStart()/; s/"localhost:7946"/OwnAddress()/; s/"r1-data"/OwnDirectory()/'; } > $@
     """,
 )
 

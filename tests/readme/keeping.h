@@ -37,6 +37,6 @@ struct Task {
 Task RefreshAll(const cachalot::AwaitingCoordinator& cluster);
 void Refresh(cachalot::FencingToken token);
 void BackUp(std::stop_token stop);
-void Schedule(std::stop_token stop);
+void Schedule(cachalot::FencingToken token, std::stop_token stop);
 
 #endif  // TESTS_README_KEEPING_H_

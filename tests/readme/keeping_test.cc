@@ -120,7 +120,8 @@ void BackUp(std::stop_token stop) {
   holder = OwnerOf("backup");
 }
 
-void Schedule(std::stop_token stop) {
+void Schedule(cachalot::FencingToken token, std::stop_token stop) {
+  EXPECT_FALSE(token.IsNone());
   EXPECT_FALSE(stop.stop_requested());
   holder = OwnerOf("election/scheduler");
 }

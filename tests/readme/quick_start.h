@@ -7,5 +7,6 @@
 int QuickStart();
 // Where it listens, in place of the README's address.
 std::string OwnAddress();
+std::string OwnDirectory();
 
 #endif  // TESTS_README_QUICK_START_H_

@@ -19,6 +19,8 @@ std::string OwnAddress() {
   return address;
 }
 
+std::string OwnDirectory() { return testing::TempDir() + "/quick_start"; }
+
 namespace {
 
 TEST(ReadmeTest, TheQuickStartTakesALock) {
