@@ -1,3 +1,5 @@
+load("//tools/build:room.bzl", "room")
+
 # One service in five languages, and the store that it writes to. See README.md.
 filegroup(
     name = "sources",
@@ -22,4 +24,23 @@ cc_library(
     linkopts = ["-lcpp-httplib"],
     tags = ["manual"],
     visibility = ["//tests/services:__subpackages__"],
+)
+
+room(
+    name = "service_main",
+    srcs = ["service.cc"],
+    hdrs = [],
+    tags = ["manual"],
+    deps = [
+        ":httplib",
+        "//:cachalot",
+    ],
+    alwayslink = True,
+)
+
+cc_binary(
+    name = "service_cc",
+    tags = ["manual"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [":service_main"],
 )
