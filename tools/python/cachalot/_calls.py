@@ -69,6 +69,10 @@ class Call:
     def should_retry(self, reply: Reply) -> bool:
         return reply.is_transient
 
+    def asks_again(self, reply: Reply) -> bool:
+        """Whether this failure is no answer, so that the next copy needs no pause."""
+        return False
+
     def on_late_reply(self, link: Link, reply: Reply) -> None:
         """Takes the reply to a copy that is no longer awaited."""
 
@@ -120,7 +124,10 @@ class Calls:
 
     def explain(self, call: Call) -> Reply:
         """Why it has no answer yet."""
-        problem = self._chooser.problem()
+        problem, link = self._chooser.problem(), self._chooser.active
+        if problem and call.refusal is not None and link is not None and "text" not in link.hello:
+            # Only a refusal names a state such as a quarantine.
+            problem += f"; last refusal: {call.refusal.text}"
         if problem or call.refusal is None:
             return Reply.failure("unavailable", problem or "no answer from the agent in time")
         return call.refusal
@@ -174,6 +181,9 @@ class Calls:
         call.link = None
         if reply.status != 200:
             call.is_in_doubt |= call.has_effect and reply.is_unknown
+            if call.asks_again(reply):
+                self._queues[call.waits].append(call)
+                return
             if call.should_retry(reply) and (call.is_repeatable or not call.is_in_doubt):
                 call.refusal = reply
                 retry_at = self._timers.now + _RETRY_PAUSE * 2 ** min(call.retries, 4)

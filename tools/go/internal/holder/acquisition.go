@@ -31,6 +31,7 @@ type Acquisition struct {
 	timer             Timer
 	redemption        *redemption // nil without a Predecessor
 	isInDoubt         bool        // an earlier acquire of this adoption may have had an effect
+	isLastTry         bool        // the wait has ended without an answer of the cluster
 	// Chosen with the first copy, since retries must come from the same holder.
 	who            wire.Who
 	idempotencyKey string
@@ -75,7 +76,7 @@ func (a *Acquisition) acquire(moved *wire.Reply) {
 	}
 	call := &Call{
 		Route: "acquire", Body: wire.Body{Claim: a.Claim}, AnswerBy: a.answerBy, OnDone: a.onAnswer,
-		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: decisiveForAcquire,
+		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: decisiveForAcquire, acquire: a,
 	}
 	call.onLate = func(link *Link, reply *wire.Reply) {
 		// An agent of 0.9.1 cannot cancel a grant. The copy that is awaited gets a portable one too.
@@ -115,10 +116,22 @@ func (a *Acquisition) prepare(link *Link, body *wire.Body) bool {
 	body.Who, body.IdempotencyKey = a.who, a.idempotencyKey
 	// If a late copy is granted and its agent fails, the lock lasts for this long.
 	body.TTL = wire.Duration(Min(a.Terms.TTL, validityMax))
-	if a.Wait > 0 {
+	if a.isLastTry {
+		body.Wait = ""
+	} else if a.Wait > 0 {
 		body.Wait = wire.Duration(Min(Max(a.waitEnd-h.Timers.Now, time.Millisecond), waitMax))
 	}
 	body.Binds = link.peer.IsLocal && a.Terms.HoldAtLeast == 0
+	return true
+}
+
+// asksAgain reports whether the next copy is sent at once, without a wait. A
+// "timed-out" without a holder does not show that the lock is held (rule 2.8).
+func (a *Acquisition) asksAgain(reply *wire.Reply) bool {
+	if reply.Outcome != "timed-out" || reply.Obstacle.Item != nil || a.isLastTry || a.waitEnd-a.call.sentAt > waitMax {
+		return false
+	}
+	a.isLastTry = true
 	return true
 }
 
@@ -149,8 +162,12 @@ func (a *Acquisition) onAnswer(reply *wire.Reply) {
 		}
 		return
 	}
+	if a.isLastTry && reply.Outcome == "held" {
+		copied := *reply
+		copied.Outcome, copied.Text, reply = "timed-out", "timed out waiting for the lock", &copied
+	}
 	// An agent undoes what it has refused, but may fail before it can.
-	if call.isInDoubt || call.refusal != nil || reply.Outcome == "timed-out" {
+	if call.isInDoubt || call.refusal != nil || a.isLastTry || reply.Outcome == "timed-out" {
 		a.cancel()
 	}
 	hasMoved := reply.Outcome == "not-held" && a.Predecessor != nil

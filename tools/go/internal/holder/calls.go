@@ -37,6 +37,7 @@ type Call struct {
 	decisive   []string                 // answers that hold whatever became of earlier copies
 	onRefusal  Handler                  // before a retry; it may finish the call
 	onLate     func(*Link, *wire.Reply) // takes the reply to a copy that is no longer awaited
+	acquire    *Acquisition             // that this call belongs to, if it is an acquire
 
 	number          int64 // zero unless it is open
 	link            *Link // where a copy is open
@@ -126,6 +127,9 @@ func (c *Calls) Explain(call *Call) *wire.Reply {
 	}
 	if problem == "" {
 		problem = "no answer from the agent in time"
+	} else if link := c.chooser.active; call.refusal != nil && link != nil && link.hello.Text == "" {
+		// Only a refusal names a state such as a quarantine.
+		problem += "; last refusal: " + wire.Printable(call.refusal.Text)
 	}
 	return wire.Failure(0, "unavailable", problem)
 }
@@ -210,6 +214,10 @@ func (c *Calls) onReply(call *Call, link *Link, reply *wire.Reply) {
 	}
 	call.link = nil
 	call.isInDoubt = call.isInDoubt || call.HasEffect && reply.IsUnknown()
+	if call.acquire != nil && call.acquire.asksAgain(reply) {
+		c.enqueue(call)
+		return
+	}
 	if !reply.IsTransient() || call.IsOnce && call.isInDoubt {
 		c.Finish(call, reply)
 		return

@@ -227,6 +227,9 @@ func (c *Chooser) problem() string {
 	for agent, problem := range c.problems {
 		if link != nil && link.Agent == agent && !link.IsReady() {
 			problem = "it is not ready; see `cachalot status`"
+			if link.hello.Text != "" {
+				problem = "it is not ready: " + wire.Printable(link.hello.Text)
+			}
 		} else if problem == "" {
 			problem = "no answer"
 		}

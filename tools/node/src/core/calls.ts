@@ -25,6 +25,8 @@ export interface Request {
   decisive?: readonly string[];
   /** Sees each failure, and decides whether to repeat the request. */
   retries?(reply: Reply): boolean;
+  /** Whether a failure is no answer, so that the next copy needs no pause. */
+  asksAgain?(report: Report, call: Call): boolean;
   done(report: Report, call: Call): void;
   /** If the call is ended while its effect is unknown, it goes on as a clean-up until this. */
   afterwards?(report: Report): void;
@@ -114,7 +116,12 @@ export class Calls {
 
   /** Why the call has no answer yet. */
   explain({ copy, refusal, request }: Call): Report {
-    const { problem } = this.chooser;
+    const { active } = this.chooser;
+    let { problem } = this.chooser;
+    // Only a refusal names a state such as a quarantine.
+    if (problem && refusal && active && !active.hello?.text) {
+      problem += `; last refusal: ${refusal.text}`;
+    }
     const last = problem || copy ? undefined : refusal;
     return failure(last?.outcome === "busy" ? "busy" : "unavailable",
       `${request.route} failed: ${last?.text ?? (problem || "the agent did not answer")}`);
@@ -176,6 +183,7 @@ export class Calls {
   private onReply(call: Call, reply: Reply): void {
     const { status, body } = reply;
     call.forgetCopy(status !== 200 && body.effect !== "refused");
+    if (status !== 200 && call.request.asksAgain?.(body, call)) return this.resume(call);
     const retries = call.request.retries ?? isTransient;
     if (!retries(reply) || !call.isRepeatable) return this.end(call, body);
     call.refusal = body;

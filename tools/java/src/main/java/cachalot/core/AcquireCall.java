@@ -46,7 +46,14 @@ final class AcquireCall extends Call {
   @Override
   void answered(Reply reply) {
     needsCancel |= reply == Reply.BROKEN || reply.is("timed-out") || reply.status() >= 500;
-    super.answered(reply);
+    // A "timed-out" without a holder does not show that the lock is held (2.8).
+    if (reply.is("timed-out") && !reply.body().has("holder") && reply.sentAt() < waitEnd
+        && core.now >= waitEnd) {
+      openOn = null;
+      submit();
+    } else {
+      super.answered(reply);
+    }
   }
 
   @Override

@@ -141,7 +141,12 @@ abstract class Call {
   final String whyUnanswered() {
     Link link = core.links.current;
     boolean isRefused = lastFailure != null && link != null && link.isReady() && link.isAnswering();
-    return "no success in time: " + (isRefused ? lastFailure : core.links.problem());
+    String why = isRefused ? lastFailure : core.links.problem();
+    // Only a refusal names a state such as a quarantine.
+    if (!isRefused && lastFailure != null && link != null && !link.hello.has("text")) {
+      why += "; last refusal: " + lastFailure;
+    }
+    return "no success in time: " + why;
   }
 
   /** Ends the call before it is decided. */

@@ -114,7 +114,8 @@ final class Links {
       core.membership.use(link);
     }
     if (!link.isReady()) {
-      blame(link, "the agent " + link.hello.text("name") + " is not ready. " + reply.text());
+      blame(link, "the agent " + link.hello.text("name") + " is not ready"
+          + (reply.text().isEmpty() ? "" : ": " + reply.text()));
     }
     if (search != null) {
       search.ended(link);
