@@ -34,7 +34,7 @@ EXEMPTIONS = [Exemption(*each) for each in [
     ("manual", {NODE, JAVA}, MANUAL, "a lock that the application renews"),
     ("progress", {COMMANDS, GO, NODE, JAVA}, MANUAL, "renewal only after progress"),
     ("lifeline", {COMMANDS, NODE, JAVA}, MANUAL, "a local client's death frees its locks at once"),
-    ("work", {GO}, MANUAL, "The Go package starts no work of its own."),
+    ("work", {GO}, MANUAL, "In Go, only `Lead` starts such work."),
     ("adopted-work", {NODE}, MANUAL, "In Node.js, an adopted lock is always a plain handle."),
     ("plain-http", {CPP, COMMANDS, NODE, JAVA}, MANUAL, "plain HTTP with"),
     ("server-name", {CPP, COMMANDS}, CONTRACT, "The C++ client and the commands send none"),
