@@ -71,6 +71,25 @@ bool RepeatsRestore(const NodeCore& core, const Backup& backup,
          IsRestoreOver(core.table(), backup, source);
 }
 
+// The table takes the first source, so the better sources begin earlier. Once
+// it has taken a part, waiting would only keep the table closed for longer.
+bool WaitsForBetterSource(const NodeCore& core, const Backup& backup,
+                          bool is_superseded) {
+  if (core.table().restore().source != 0) return false;
+  const absl::Duration age =
+      core.consensus.TimeAt(core.now.slow) - ClusterTime();
+  const absl::Duration quarantine = core.table().opens_at() - ClusterTime();
+  // The table learns of its quarantine from the first entry of a leader.
+  if (is_superseded &&
+      age < std::max(quarantine, core.identity.quarantine) * 3 / 4)
+    return true;
+  // Only a founder's identity has a quarantine.
+  const bool is_forced = core.options.force_bootstrap &&
+                         core.identity.quarantine > absl::ZeroDuration();
+  return backup.use != Backup::Use::kOrdered && !is_forced &&
+         age < std::min(kOrderedHeadStart, quarantine / 2);
+}
+
 RestoreValues PartOf(const NodeCore& core, const Backup& backup,
                      uint64_t source, uint32_t first) {
   const absl::Time now =
@@ -155,24 +174,14 @@ void ValueRestore::HearOffer(const NodeCore& core, const ValueOffer& offer) {
   is_erased_ |= offer.is_empty;
 }
 
-// The table takes the first source, so the better sources begin earlier.
 bool ValueRestore::MaySendPart(const NodeCore& core) const {
-  if (core.consensus.leader().IsNone()) return false;
-  const absl::Duration age =
-      core.consensus.TimeAt(core.now.slow) - ClusterTime();
-  const absl::Duration quarantine = core.table().opens_at() - ClusterTime();
-  // The table learns of its quarantine from the first entry of a leader.
-  if (is_superseded_ &&
-      age < std::max(quarantine, core.identity.quarantine) * 3 / 4)
+  if (core.consensus.leader().IsNone() ||
+      WaitsForBetterSource(core, *salvage_.pending, is_superseded_))
     return false;
   const uint32_t features = core.consensus.committed_features();
   if (salvage_.pending->use == Backup::Use::kOrdered)
     return (features & kFeatureRecovery) != 0;
-  // Only a founder's identity has a quarantine.
-  const bool is_forced = core.options.force_bootstrap &&
-                         core.identity.quarantine > absl::ZeroDuration();
-  return (features & kFeatureSalvage) != 0 && core.IsClosed() &&
-         (is_forced || age >= std::min(kOrderedHeadStart, quarantine / 2));
+  return (features & kFeatureSalvage) != 0 && core.IsClosed();
 }
 
 // Whether the cluster has opened, and this node's table has all that was

@@ -426,6 +426,9 @@ mutants(
                 "values_kept_only_in_memory",
             ],
         },
+        "//tests/engine/node:value_restore_test": {
+            "//engine/lifecycle:value_restore.cc": ["superseded_source_delays_each_part"],
+        },
         "//tests/engine/node:successor_test": {
             "//engine/birth:birth.cc": ["survivor_ignored_by_empty_founders"],
             "//engine/lifecycle:bootstrap.cc": ["proof_without_its_quarantine"],

@@ -24,6 +24,14 @@ class ValueRestoreTest : public PartTest {
     backup.Make() = {{.cluster = from}, std::move(values), use};
     restore_ = ValueRestore(std::move(backup));
   }
+  void KeepAnEarlyLog() {
+    Boxed<Backup> backup;
+    backup.Make() = {
+        {.cluster = kForeign, .votes = {.configured_at = LogIndex(1)}},
+        {{"a", "1"}, {"b", "2"}},
+        kSalvaged};
+    restore_ = ValueRestore(std::move(backup));
+  }
   // Whether a step proposes a part.
   bool Sends() {
     const LogIndex before = core_.consensus.last_index();
@@ -87,6 +95,32 @@ TEST_F(ValueRestoreTest, SalvagedValuesLeaveAnOperatorsBackupAHeadStart) {
   Keep(kOrdered);
   Sends();
   EXPECT_EQ(Observed<ValuesRestored>().at(1).skipped, 2);
+}
+
+TEST_F(ValueRestoreTest, ASupersededSourceWaitsOnlyBeforeItsFirstPart) {
+  core_.options.consensus.portions.entry_bytes = 1;
+  Lead({}, {.features = kAllFeatures});
+  KeepAnEarlyLog();
+  restore_.HearOffer(core_, {.end = {kForeign, Term(1), LogIndex(5)}});
+  Pass(absl::Seconds(44));
+  EXPECT_FALSE(Sends());
+  Pass(absl::Seconds(2));
+  for (int part = 0; part < 3; ++part) {
+    ASSERT_TRUE(Sends()) << "part " << part;
+    Commit();
+  }
+  EXPECT_EQ(ValuesOf(core_.table()), (KeptValues{{"a", "1"}, {"b", "2"}}));
+}
+
+TEST_F(ValueRestoreTest, AnOfferThatCrossesTheFirstPartDelaysNoOtherPart) {
+  core_.options.consensus.portions.entry_bytes = 1;
+  Lead({}, {.features = kAllFeatures});
+  KeepAnEarlyLog();
+  Pass(absl::Seconds(3));
+  ASSERT_TRUE(Sends());
+  restore_.HearOffer(core_, {.end = {kForeign, Term(1), LogIndex(5)}});
+  Commit();
+  EXPECT_TRUE(Sends());
 }
 
 TEST_F(ValueRestoreTest, OnlyPastTicksOfJobsMoveToThePresent) {
