@@ -59,6 +59,12 @@ void JobLease::OnNotice(const NotifyHolder& notice) {
   if (!notice.text.empty()) detail_ = notice.text;
 }
 
+void JobLease::CheckValidity(FastInstant now) {
+  if (must_end_ || now < valid_until_) return;
+  must_end_ = true;
+  reason_ = LossReason::kExpired;
+}
+
 FastInstant JobLease::NextDeadline() const {
   return must_end_ || renewal_ != RequestId() ? FastInstant::Never()
                                               : renew_at_;

@@ -23,6 +23,8 @@ class JobLease {
   void OnNotice(const NotifyHolder& notice);
   // The cluster has refused the token.
   void NoteLost() { must_end_ = true; }
+  // Counts it as lost if its validity has ended, without waiting for a notice.
+  void CheckValidity(FastInstant now);
   FastInstant NextDeadline() const;
 
   FencingToken token() const { return token_; }

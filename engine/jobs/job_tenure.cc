@@ -129,6 +129,9 @@ bool JobTenure::Step(const Context& context) {
   const FastInstant now = context.now.fast;
   if (state_ == State::kOver) return false;
   if (state_ == State::kEnding) return StepEnding(context);
+  // A process that was stopped may get here before the notice of its loss. It
+  // is able to work, so it must not resign (README.md, J5).
+  if (stuck_at_ <= now) lease_.CheckValidity(now);
   if (lease_.must_end()) {
     // The driver reports the loss of a lock that is in use.
     if (!is_lock_in_use_ && !is_running())

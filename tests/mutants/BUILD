@@ -951,6 +951,9 @@ mutants(
         "//tests/engine/locks:shared_lease_test": {
             "//engine/locks:lock_table_shared.cc": ["overtaken_renewal_detaches"],
         },
+        "//tests/engine/jobs:job_tenure_test": {
+            "//engine/jobs:job_tenure.cc": ["resumed_runner_stays_out"],
+        },
         "//tests/engine/jobs:scheduler_test": {
             "//engine/jobs:job_tenure.cc": [
                 "interrupted_run_is_retried",

@@ -138,6 +138,31 @@ TEST_F(JobTenureTest, RepeatsAFailedReadAfterAPauseAndThenResigns) {
   EXPECT_THAT(Log(), HasSubstr("no tick can be recorded: no quorum"));
 }
 
+// The process is stopped while it confirms a tick. When it resumes, it gets the
+// old answer before the notice that its lock has expired.
+TEST_F(JobTenureTest, ResignsOnlyALockThatIsStillValid) {
+  confirms_ = records_ = false;
+  for (const bool has_expired : {false, true}) {
+    now_ = Clocks(60);
+    port_ = {};
+    Answer grant = Granted(kToken, record_);
+    grant.lease_end = Clocks(has_expired ? 90 : 91).fast;
+    tenure_ = std::make_unique<JobTenure>(context(), "host", grant, At(60));
+    Settle();
+    now_ = Clocks(90);
+    Reply<GetRequest>({.outcome = Outcome::kOk, .locks = {{.token = kToken}}});
+    Settle();
+    ASSERT_TRUE(is_over());
+    EXPECT_EQ(tenure_->ending()->pause,
+              has_expired ? absl::Seconds(1) : job_.policy.ttl);
+    EXPECT_THAT(
+        Log(),
+        HasSubstr(has_expired
+                      ? "lost cron/job: no agent confirmed the lock in time"
+                      : "no tick can be recorded"));
+  }
+}
+
 TEST_F(JobTenureTest, AFullTableIsReportedAndALostLockEndsTheRecord) {
   records_ = false;
   Begin(60);
