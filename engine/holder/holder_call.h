@@ -32,7 +32,9 @@ struct HolderCall {
   bool was_sent = false;
   bool was_refused = false;  // a copy was, by an agent that has to undo it
   bool is_in_doubt = false;  // a copy may have had an effect
-  std::string refusal;       // why the last copy has failed
+  // Its wait has ended without an answer of the cluster, so it waits no more.
+  bool is_last_try = false;
+  std::string refusal;  // why the last copy has failed
 
   // A foreign call is of no kind, because the holder's rules for its own locks
   // do not apply to it.

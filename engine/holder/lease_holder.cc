@@ -201,8 +201,10 @@ HolderCall& LeaseHolder::Begin(FastInstant now, RequestId number,
   const bool waits_for_lock =
       call.is<AcquireLock>() && wait > absl::ZeroDuration();
   call.wait_end = now + wait;
-  call.answer_by =
-      waits_for_lock ? call.wait_end : call.wait_end + options_.request_timeout;
+  // Even the shortest wait has as long as a try to reach an agent.
+  call.answer_by = waits_for_lock
+                       ? std::max(call.wait_end, now + options_.request_timeout)
+                       : call.wait_end + options_.request_timeout;
   return call;
 }
 
@@ -348,9 +350,11 @@ bool LeaseHolder::Retry(FastInstant now, const Sent& sent, Call& call,
   const FastInstant next =
       now + kRetryPause * (1 << std::min(call.retries++, 4));
   // A request that does not wait is repeated only if there is time for it.
-  const FastInstant done =
-      call.wait() > absl::ZeroDuration() ? next : next + (now - sent.at);
-  if (!is_release && done >= call.answer_by) return false;
+  const bool waits = call.wait() > absl::ZeroDuration();
+  const FastInstant done = waits ? next : next + (now - sent.at);
+  const FastInstant end =
+      waits && call.is<AcquireLock>() ? call.wait_end : call.answer_by;
+  if (!is_release && done >= end) return false;
   call.was_refused = true;
   call.refusal = answer.text;
   SetTimer(call_timers_, sent.number, call.due,
@@ -370,6 +374,20 @@ void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
   } else if (lease != nullptr && call.is<GrantRequest::Write>() &&
              answer.outcome == Outcome::kUnavailable) {
     OnNews(now, *lease, reply);
+  }
+  if (auto* const acquire = call.as<AcquireLock>()) {
+    // An agent of 0.12.0 also answers so if the cluster has said nothing (H9).
+    if (answer.outcome == Outcome::kTimedOut && !answer.holder.has_value() &&
+        !std::exchange(call.is_last_try, true)) {
+      acquire->lock.wait = absl::ZeroDuration();
+      call.was_refused = true;
+      call.answer_by = now + options_.request_timeout;
+      return SendCall(now, sent.number, call);
+    }
+    if (answer.outcome == Outcome::kHeld && call.is_last_try) {
+      answer.outcome = Outcome::kTimedOut;
+      answer.text = "timed out waiting for the lock";
+    }
   }
   if (Retry(now, sent, call, answer) ||
       SearchOn(now, sent.number, call, answer)) {

@@ -34,6 +34,35 @@ TEST_F(HolderCallTest, RefusesWhatNoAgentCouldDo) {
   EXPECT_EQ(OutcomeOf(3), kNotHeld);
 }
 
+TEST_F(HolderCallTest, TheShortestWaitOutlastsASlowConnection) {
+  down_ = {0, 1};
+  Ask(absl::Milliseconds(1));
+  Pass(absl::Seconds(2));
+  down_.clear();
+  Pass(absl::Seconds(1));
+  Grant(Last(kAcquire));
+  EXPECT_EQ(OutcomeOf(1), kOk);
+}
+
+TEST_F(HolderCallTest, ATryDecidesAWaitThatTimedOutWithoutAHolder) {
+  Ask(absl::Milliseconds(1));
+  const Seen first = Last(kAcquire);
+  Fail(kAcquire, kTimedOut);
+  EXPECT_TRUE(answers_.empty());
+  EXPECT_EQ(Last(kAcquire).request.lock.wait, absl::ZeroDuration());
+  EXPECT_EQ(Last(kAcquire).request.idempotency_key,
+            first.request.idempotency_key);
+  Fail(kAcquire, kHeld);
+  EXPECT_EQ(OutcomeOf(1), kTimedOut);
+}
+
+TEST_F(HolderCallTest, ARefusalAfterTheEndOfAWaitIsFinal) {
+  Ask(absl::Milliseconds(1));
+  Fail(kAcquire, kUnavailable);
+  EXPECT_EQ(OutcomeOf(1), kUnavailable);
+  EXPECT_EQ(answers_.at(kFirst).text, "why");
+}
+
 TEST_F(HolderCallTest, NeitherAGrantNorAWriteCanBeWithdrawn) {
   Hold();
   Submit(2, SetValueRequest{"key", token_, "v"});
