@@ -188,6 +188,10 @@ void OutstandingRequests::MarkQueued(ClientCore& core, FastInstant now,
   request.holder.reset();
   if (holder.has_value()) request.holder.Make() = *std::move(holder);
   request.holder_seen = now;
+  if (request.caller.is_past_wait) {
+    request.caller.deadline = now + absl::Nanoseconds(1);
+    core.TimeOutBy(request.caller.deadline);
+  }
   request.next_send = NextPoll(core, now, request.caller.deadline);
   core.SendBy(request.next_send);
 }

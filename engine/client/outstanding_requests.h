@@ -38,6 +38,8 @@ struct Requester {
   // deadline meanwhile.
   FastInstant try_deadline = FastInstant::Never();
   bool is_lent = false;  // as in AcquireRequest
+  // Its wait has ended, and `deadline` is that of the leader's answer.
+  bool is_past_wait = false;
 };
 
 // A command whose outcome is not known yet.

@@ -19,6 +19,41 @@ std::string NotSentText(const ClientCore& core) {
   return refusal.empty() ? "no leader was reached" : refusal;
 }
 
+// Whether the cluster has answered this member within the length of a session.
+// Otherwise what the leader has said about a lock is out of date.
+bool IsInContact(const ClientCore& core, FastInstant now) {
+  return core.has_leader() && now < core.session.valid_until();
+}
+
+// False if the member knows why the leader does not answer.
+bool MayBeAnswered(const ClientCore& core, FastInstant now,
+                   const Requester& caller) {
+  if (core.session.is_usable()) return IsInContact(core, now);
+  // The client of an agent repeats its request, maybe at another agent. An
+  // application that has just started its own member has only that one.
+  return core.session.refusal().empty() && !caller.is_lent;
+}
+
+// A wait may be shorter than a round trip. So until the leader has queued the
+// request, it has as long for its answer as it has for a try.
+bool AwaitAnswerPastWait(ClientCore& core, FastInstant now,
+                         OutstandingRequest& request) {
+  Requester& caller = request.caller;
+  if (!request.acquire()->waits || request.is_queued || caller.is_past_wait ||
+      !MayBeAnswered(core, now, caller)) {
+    return false;
+  }
+  const FastInstant due =
+      std::min({request.first_sent, request.next_send, now});
+  const FastInstant end =
+      std::min(due + core.options.request_timeout, caller.try_deadline);
+  if (end <= now) return false;
+  caller.is_past_wait = true;
+  caller.deadline = end;
+  core.TimeOutBy(end);
+  return true;
+}
+
 void RespondWaitEnded(ClientCore& core, FastInstant now,
                       const OutstandingRequest& request) {
   Answer* const answer = request.caller.Respond(
@@ -35,21 +70,15 @@ void RespondWaitEnded(ClientCore& core, FastInstant now,
 void RespondNotGranted(ClientCore& core, FastInstant now,
                        OutstandingRequest& request) {
   const Requester& caller = request.caller;
-  const bool waits = request.acquire()->waits;
   if (request.confirms != nullptr) {
-    if (waits) return RespondWaitEnded(core, now, request);
     caller.Respond(
         core, Outcome::kUnavailable,
         "the cluster answers too slowly to make sure of the lock; it "
         "is released");
   } else if (!request.was_sent()) {
     caller.Respond(core, Outcome::kUnavailable, NotSentText(core));
-  } else if (request.is_queued) {
+  } else if (request.is_queued && IsInContact(core, now)) {
     RespondWaitEnded(core, now, request);
-  } else if (waits && now - request.first_sent < core.options.retry_min) {
-    // The wait was shorter than a round trip, so the leader may well be alive.
-    caller.Respond(core, Outcome::kTimedOut,
-                   "the wait ended before the leader answered");
   } else {
     caller.Respond(core, Outcome::kUnavailable, kSilentLeaderText);
   }
@@ -89,6 +118,7 @@ void TimeOut(ClientCore& core, OutstandingRequests& requests, FastInstant now,
              waiter->portable.is_set()) {
     EndPortableRecall(core, requests, now, request);
   } else if (request.acquire() != nullptr) {
+    if (AwaitAnswerPastWait(core, now, request)) return;
     RespondNotGranted(core, now, request);
     requests.Abandon(core, now, request);
   } else if (request.was_sent()) {

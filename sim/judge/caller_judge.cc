@@ -27,8 +27,10 @@ absl::Duration PatienceFor(const Request& request, const NodeOptions& options) {
   }
   const auto* acquire = std::get_if<AcquireRequest>(&request);
   const bool waits = acquire != nullptr && acquire->wait > absl::ZeroDuration();
-  return waits ? std::min(acquire->wait, limits::WaitMax())
-               : options.lease.request_timeout;
+  if (!waits) return options.lease.request_timeout;
+  // The leader may still have to answer when the wait ends.
+  return std::min(acquire->wait, limits::WaitMax()) +
+         options.lease.request_timeout;
 }
 
 // Clusters that were bootstrapped apart cannot agree on their tokens. One pair

@@ -72,6 +72,9 @@ paths:
       description: |
         Waits in the lock's queue for up to `wait`. Closing the connection
         withdraws a waiting request, after two seconds if it has an idempotency key.
+        The outcome `timed-out` means that the cluster has queued the request behind
+        another client. If the cluster has not answered when the wait ends, the agent
+        waits for its answer as long as without a `wait`, and then responds with 503.
         After a long wait `valid_ms` may have passed already: call `check` or
         `renew` before using the lock.
       parameters:

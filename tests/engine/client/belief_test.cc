@@ -259,7 +259,7 @@ TEST(StaleGrantTest, OfATryWhoseRenewalTakesTooLongIsUnavailable) {
   EXPECT_TRUE(lone.client().held().empty());
 }
 
-TEST(StaleGrantTest, OfAWaiterWhoseRenewalTakesTooLongIsTimedOut) {
+TEST(StaleGrantTest, OfAWaiterWhoseRenewalTakesTooLongIsUnavailable) {
   LoneClient lone;
   lone.Open();
   const RequestId request = lone.Wait("k", absl::Seconds(5));
@@ -269,7 +269,9 @@ TEST(StaleGrantTest, OfAWaiterWhoseRenewalTakesTooLongIsTimedOut) {
   lone.Answered(sequence, Outcome::kOk, 10);
   ASSERT_TRUE(lone.Sent<Renew>().has_value());
   lone.Pass(absl::Seconds(1));
-  EXPECT_EQ(lone.OutcomeOf(request), Outcome::kTimedOut);
+  EXPECT_EQ(lone.OutcomeOf(request), std::nullopt) << "the lock was granted";
+  lone.Pass(LoneClient::Options().request_timeout - absl::Seconds(1));
+  EXPECT_EQ(lone.OutcomeOf(request), Outcome::kUnavailable);
   EXPECT_EQ(lone.Sent<Release>()->token, LoneClient::Token(10));
 }
 

@@ -256,17 +256,6 @@ TEST(RequestTest, ATryIsNotToldToWait) {
   EXPECT_EQ(lone.OutcomeOf(request), Outcome::kUnavailable);
 }
 
-TEST(RequestTest, AWaitOfLessThanARoundTripEndsAsAWait) {
-  LoneClient lone;
-  lone.Open();
-  const RequestId brief = lone.Wait("k", absl::Milliseconds(20));
-  const RequestId longer = lone.Wait("k", absl::Seconds(2));
-  lone.Pass(absl::Seconds(2));
-  EXPECT_EQ(lone.OutcomeOf(brief), Outcome::kTimedOut);
-  EXPECT_EQ(lone.OutcomeOf(longer), Outcome::kUnavailable)
-      << "the leader had time to answer";
-}
-
 TEST(RequestTest, AWithdrawalIsSentUntilItIsAnswered) {
   LoneClient lone;
   lone.Open();

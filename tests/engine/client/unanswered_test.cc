@@ -1,7 +1,10 @@
 // What becomes of a request at its timeout and at the end of its session.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string>
 
 #include "gtest/gtest.h"
 #include "tests/engine/client/lone_client.h"
@@ -12,6 +15,7 @@ namespace {
 class UnansweredRequestTest : public testing::Test {
  protected:
   static constexpr FencingToken kToken{5};
+  static constexpr absl::Duration kShortestWait = absl::Milliseconds(1);
   static constexpr Portable kAttempt = {.holder = 7, .attempt = 1};
   static constexpr Portable kMove = {.holder = 7, .resumes = kToken};
 
@@ -74,6 +78,91 @@ TEST_F(UnansweredRequestTest, AWaitDoesNotNameAHolderThatHasGone) {
   lone_.Pass(absl::Seconds(1));
   EXPECT_EQ(lone_.OutcomeOf(request), Outcome::kTimedOut);
   EXPECT_FALSE(lone_.AnswerTo(request).value().holder.has_value());
+}
+
+TEST_F(UnansweredRequestTest, TheShortestWaitGetsAFreeLock) {
+  Open();
+  const RequestId request = Ask({}, kShortestWait);
+  lone_.Pass(absl::Seconds(1));
+  lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kOk, 10);
+  EXPECT_EQ(lone_.OutcomeOf(request), Outcome::kOk);
+}
+
+TEST_F(UnansweredRequestTest, TheShortestWaitTimesOutOnceItIsQueued) {
+  Open();
+  const RequestId request = Ask({}, kShortestWait);
+  lone_.Pass(absl::Seconds(1));
+  EXPECT_EQ(lone_.OutcomeOf(request), std::nullopt);
+  lone_.Queued(lone_.Sent<Acquire>().value().sequence, 10);
+  lone_.Pass(absl::Microseconds(1));
+  EXPECT_EQ(lone_.OutcomeOf(request), Outcome::kTimedOut);
+  EXPECT_EQ(lone_.CountOf<Withdraw>(), 1);
+}
+
+TEST_F(UnansweredRequestTest, AWaitWithoutAnAnswerLastsAsLongAsATry) {
+  for (const absl::Duration wait :
+       {kShortestWait, absl::Seconds(2), absl::Seconds(7)}) {
+    SCOPED_TRACE(wait);
+    Open();
+    const RequestId request = Ask({}, wait);
+    lone_.Pass(std::max(wait, options_.request_timeout) - kShortestWait);
+    EXPECT_EQ(lone_.OutcomeOf(request), std::nullopt);
+    lone_.Pass(kShortestWait);
+    EXPECT_EQ(lone_.OutcomeOf(request), Outcome::kUnavailable);
+  }
+}
+
+TEST_F(UnansweredRequestTest, TheShortestWaitOfANewMemberAwaitsItsSession) {
+  const RequestId own = Ask({}, kShortestWait);
+  const RequestId lent = lone_.Submit(AcquireRequest{.key = "b",
+                                                     .ttl = absl::Seconds(5),
+                                                     .wait = kShortestWait,
+                                                     .is_lent = true});
+  lone_.Pass(absl::Seconds(1));
+  EXPECT_EQ(lone_.OutcomeOf(lent), Outcome::kUnavailable);
+  lone_.Join();
+  lone_.Lead(2);
+  lone_.Opened(1);
+  lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kOk, 10);
+  EXPECT_EQ(lone_.OutcomeOf(own), Outcome::kOk);
+}
+
+TEST_F(UnansweredRequestTest, AWaitEndsInTimeIfThereIsNoLeader) {
+  Open();
+  lone_.Lead(0);
+  const RequestId request = Ask({}, kShortestWait);
+  lone_.Pass(kShortestWait);
+  EXPECT_EQ(lone_.OutcomeOf(request), Outcome::kUnavailable);
+}
+
+TEST_F(UnansweredRequestTest, AWaitAndATryInAQuarantineNameIt) {
+  lone_.Join();
+  lone_.Lead(2);
+  Reply reply = lone_.ReplyOf(Reply::Kind::kQuarantined, 1);
+  reply.session_remaining = absl::Seconds(12);
+  lone_.Receive(reply);
+  for (const absl::Duration wait : {kShortestWait, absl::ZeroDuration()}) {
+    const RequestId request = Ask({}, wait);
+    lone_.Pass(wait == kShortestWait ? wait : options_.request_timeout);
+    const Answer answer = lone_.AnswerTo(request).value();
+    EXPECT_EQ(answer.outcome, Outcome::kUnavailable);
+    EXPECT_NE(answer.text.find("quarantine"), std::string::npos) << answer.text;
+  }
+}
+
+TEST_F(UnansweredRequestTest, AQueuedWaitThatEndsInAnOutageNamesNoHolder) {
+  for (const bool has_leader : {false, true}) {
+    SCOPED_TRACE(has_leader);
+    Open();
+    const absl::Duration wait = absl::Seconds(has_leader ? 60 : 1);
+    const RequestId request = Ask({}, wait);
+    ReplyCached(Reply::Kind::kQueued);
+    lone_.AnswerKeepAlives(false);
+    if (!has_leader) lone_.Lead(0);
+    lone_.Pass(wait);
+    EXPECT_EQ(lone_.OutcomeOf(request), Outcome::kUnavailable);
+    EXPECT_FALSE(lone_.AnswerTo(request).value().holder.has_value());
+  }
 }
 
 TEST_F(UnansweredRequestTest, ATryIsUnavailableHoweverShortItsTimeout) {
