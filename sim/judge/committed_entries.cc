@@ -1,5 +1,6 @@
 #include "sim/judge/committed_entries.h"
 
+#include <variant>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -79,6 +80,23 @@ void NoteEnded(const JudgedStep& step, ClusterRecord& cluster,
   }
 }
 
+void NoteConflicts(const JudgedStep& step,
+                   const std::vector<LockCommand>& commands,
+                   const std::vector<Reply>& replies) {
+  for (const Reply& reply : replies) {
+    if (reply.kind != Reply::Kind::kQueued && reply.outcome != Outcome::kHeld)
+      continue;
+    for (const LockCommand& command : commands) {
+      const auto* const acquire = std::get_if<Acquire>(&command);
+      if (acquire != nullptr && acquire->session == reply.session &&
+          acquire->sequence == reply.sequence) {
+        step.evidence.conflicts[{reply.session.node, acquire->key}] =
+            step.world.steps();
+      }
+    }
+  }
+}
+
 void ApplyCommands(const JudgedStep& step, ClusterRecord& cluster,
                    LogIndex index, const Entry& entry) {
   const absl::StatusOr<std::vector<LockCommand>> commands =
@@ -98,6 +116,7 @@ void ApplyCommands(const JudgedStep& step, ClusterRecord& cluster,
       cluster.table.Apply(index, entry.time, *commands);
   step.Check(CheckReplies(index, effects.replies, replies));
   step.Check(cluster.grants.ObserveEntry(*commands, replies));
+  NoteConflicts(step, *commands, replies);
   step.Check(cluster.stories.ObserveEntry(index, effects.events));
   const RealInstant stamped = cluster.time.last_stamped();
   for (const LockModel::Lease& lease : effects.leases) {

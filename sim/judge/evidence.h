@@ -208,6 +208,9 @@ struct Evidence {
   Votes votes;
   VoteRules vote_rules;
   TokensRise observed_tokens;
+  // By member and key: the last step in which a lock table queued an acquire,
+  // or refused it as held.
+  std::map<std::pair<NodeId, std::string>, uint64_t> conflicts;
 };
 
 // One step of one node, while it is being judged.

@@ -227,6 +227,12 @@ void Judge::NoteAgentPromise(const World& world, HostId host,
   CheckAgentPromise(evidence_, world, host, key, token, end);
 }
 
+bool Judge::HadConflict(NodeId member, const std::string& key,
+                        uint64_t since) const {
+  const auto found = evidence_.conflicts.find({member, key});
+  return found != evidence_.conflicts.end() && found->second >= since;
+}
+
 void Judge::Complain(const World& world, HostId host, std::string sentence) {
   evidence_.Complain(world, host, std::move(sentence));
 }

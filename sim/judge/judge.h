@@ -73,6 +73,9 @@ class Judge : public Watcher {
   bool MayGoOn(const World& world, ClusterId cluster) const;
   // The committed configuration, and those that were appended after it.
   std::vector<Configuration> FindBindingVoters(ClusterId cluster) const;
+  // Whether a lock table has queued an acquire of `member` for `key`, or
+  // refused it as held, in the world's step `since` or later.
+  bool HadConflict(NodeId member, const std::string& key, uint64_t since) const;
   // Requests of living processes that have no answer yet.
   size_t unanswered() const;
 

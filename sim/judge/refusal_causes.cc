@@ -24,6 +24,8 @@ void RefusalCauses::Stepped(const World& world, HostId host, const Event& event,
     // The clients of agents may still repeat their requests.
     asked.was_calm =
         is_calm_ && acquire != nullptr && !acquire->portable.is_set();
+    asked.step = world.steps();
+    if (acquire != nullptr) asked.key = acquire->key;
     if (acquire != nullptr && acquire->wait > absl::ZeroDuration())
       asked.wait_end = node.now().fast + acquire->wait;
   } else if (const auto* withdrawn = std::get_if<RequestWithdrawn>(&event)) {
@@ -51,7 +53,7 @@ void RefusalCauses::Stepped(const World& world, HostId host, const Event& event,
 }
 
 bool RefusalCauses::HasCause(const Node& node, const Asked& asked,
-                             Outcome outcome) {
+                             Outcome outcome) const {
   switch (outcome) {
     case Outcome::kOk:
       return true;
@@ -61,7 +63,11 @@ bool RefusalCauses::HasCause(const Node& node, const Asked& asked,
     case Outcome::kWithdrawn:
       return asked.is_withdrawn;
     case Outcome::kTimedOut:
-      return !asked.was_calm && asked.wait_end <= node.now().fast;
+      if (node.now().fast < asked.wait_end) return false;
+      [[fallthrough]];
+    case Outcome::kHeld:
+      return !asked.was_calm &&
+             judge_.HadConflict(node.id(), asked.key, asked.step);
     default:
       return !asked.was_calm;
   }

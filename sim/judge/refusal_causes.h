@@ -1,7 +1,9 @@
 #ifndef SIM_JUDGE_REFUSAL_CAUSES_H_
 #define SIM_JUDGE_REFUSAL_CAUSES_H_
 
+#include <cstdint>
 #include <map>
+#include <string>
 
 #include "sim/judge/judge.h"
 #include "sim/world/world.h"
@@ -10,7 +12,8 @@ namespace cachalot::sim {
 
 // Demands a cause for each refusal that a node decides by itself. Those of the
 // lock table are compared with LockModel. In a calm world, nothing is a cause
-// of a refusal, a lost lock or a lost session.
+// of a refusal, a lost lock or a lost session. The only cause of kHeld or
+// kTimedOut is that the lock table has refused or queued the acquire.
 class RefusalCauses : public Watcher {
  public:
   // `judge` outlives this object.
@@ -27,11 +30,13 @@ class RefusalCauses : public Watcher {
  private:
   struct Asked {
     FastInstant wait_end = FastInstant::Never();  // of an acquire that waits
+    std::string key;                              // of an acquire
+    uint64_t step = 0;                            // in which it was submitted
     bool is_withdrawn = false;
     bool was_calm = false;
   };
 
-  static bool HasCause(const Node& node, const Asked& asked, Outcome outcome);
+  bool HasCause(const Node& node, const Asked& asked, Outcome outcome) const;
 
   Judge& judge_;
   bool is_calm_ = false;

@@ -87,6 +87,13 @@ WorkloadOptions DrawWorkload(ChoiceSource* choices) {
   options.withdraws = DrawRate(chance, Rate::Percent(50));
   options.lists = DrawRate(chance, Rate::Percent(40));
   options.resources = DrawResources(choices);
+  // Half of these waits are shorter than a round trip.
+  if (Chance(choices, "plan-short-waits").Happens(Rate::Percent(20))) {
+    options.wait = {.min = absl::Microseconds(1),
+                    .max = absl::Milliseconds(1),
+                    .tail = Rate::Percent(50),
+                    .tail_max = options.wait.max};
+  }
   Chance sharing(choices, "plan-sharing");
   if (sharing.Happens(Rate::Percent(35))) {
     options.shares = Rate::Percent(

@@ -61,7 +61,10 @@ mutants(
                 "renewal_counts_from_its_last_sending",
                 "waiter_is_not_answered",
             ],
-            "//engine/client:unanswered.cc": ["unknown_answered_once_more"],
+            "//engine/client:unanswered.cc": [
+                "unanswered_wait_times_out",
+                "unknown_answered_once_more",
+            ],
             "//engine/consensus:consensus.cc": [
                 "snapshot_with_a_later_configuration",
                 "snapshot_without_configuration",
