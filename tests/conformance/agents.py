@@ -37,10 +37,14 @@ class Site:
 
 
 class Agent(survey.Agent):
-    """The only voter of a new cluster, or with `join` a member without a vote."""
+    """The only voter of a new cluster, or with `join` a member without a vote.
+
+    A voter that `is_blank` has no directory, so its cluster begins with a quarantine.
+    """
 
     def __init__(
-        self, site, join=None, cluster="cachalot", name=None, hosts=None, session="10s", flags=()
+        self, site, join=None, cluster="cachalot", name=None, hosts=None, session="10s", flags=(),
+        is_blank=False,
     ):
         self.name = name or f"n{next(_numbers)}"
         self.clients = survey.free_address()
@@ -51,6 +55,8 @@ class Agent(survey.Agent):
         flags += [f"--clients={self.clients}", f"--cluster={cluster}", f"--session-ttl={session}"]
         if join:
             flags += ["--state-dir", "", "--vote", "never"]
+        elif is_blank:
+            flags += ["--state-dir", "", "--founders", self.name, "--voters", "1"]
         else:
             flags += ["--bootstrap", "--voters", "1", "--data-dir", site.folder / self.name]
         super().__init__(site.program, site.folder, self.name, *flags, join=join)

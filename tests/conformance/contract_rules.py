@@ -1,9 +1,12 @@
 """Sections 1 to 5 of the contract, between a client and real agents."""
 
+import contextlib
 import os
+import re
 import signal
 import subprocess
 
+from tests.conformance.agents import Agent
 from tests.conformance.holding import SHORT_MS, lock_rule
 from tests.conformance.rules import PATIENCE_S, await_true, expect, rule
 from tests.released import survey
@@ -198,6 +201,52 @@ def a_revoked_lock_that_is_never_released_passes_on_after_its_promise(world, hol
     held = hold(ttl_ms=SHORT_MS)
     world.hub.post("revoke", key=world.key, reason="conformance")
     expect_no_overlap(world, held.client, held.lock)
+
+
+@rule("2.8")
+def the_shortest_wait_gets_a_free_lock_and_times_out_for_a_held_one(world):
+    # Its answers take a round trip to the leader.
+    agent = world.agent(join=world.hub)
+    relay = world.relay(agent)
+    relay.delay_s = 0.3
+    for wait_ms in 1, 100:
+        client = world.client(relay.address)
+        for connection in "new", "open":
+            key = f"{world.key}{wait_ms}-{connection}"
+            client.hold(key, wait_ms=wait_ms)
+        client.request(key, wait_ms=wait_ms).result("timed-out")
+
+
+def expect_reports(world, agent, cause):
+    """Each wait for a free lock fails with an error that matches `cause`."""
+    client = world.client(agent.socket)
+    calls = [client.request(f"{world.key}{ms}", wait_ms=ms) for ms in (0, 1, 100, 3000)]
+    world.end_turn()
+    for call in calls:
+        response = call.result("refused", "unknown")
+        expect(re.search(cause, response["text"]), f"{call.request} got {response}")
+
+
+@rule("2.8")
+def a_wait_without_a_quorum_reports_the_outage(world):
+    voter = world.agent()
+    # Each survivor goes on asking the other, which might be the leader.
+    agent, _ = world.agent(join=voter), world.agent(join=voter)
+    voter.end()
+    expect_reports(world, agent, "leader|quorum")
+
+
+@rule("2.8")
+def a_wait_in_a_quarantine_names_it(world):
+    # A founder without a directory cannot know that no earlier lease is valid.
+    agent = world.enter(Agent(world.site, is_blank=True, session="60s"))
+
+    def is_in_quarantine():
+        with contextlib.suppress(OSError):
+            return agent.get("status").get("quarantine_ms")
+
+    await_true("the quarantine begins", is_in_quarantine)
+    expect_reports(world, agent, "quarantine")
 
 
 @rule("3.1")

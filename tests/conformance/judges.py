@@ -377,6 +377,9 @@ class Answers(Judge):
         # A grant decides the copies before it.
         since = max((i + 1 for i, each in enumerate(answers) if each == "ok"), default=0)
         is_doubtful = any(map(is_in_doubt, copies[since:])) and call.op != "get"
+        is_contended = answers[-1:] == ["held"] or (
+            answers[-1:] == ["timed-out"] and "holder" in copies[-1].response
+        )
         complaint = f"section 2: {call} got {call.result} after {answers}"
         if call.op == "adopt" and outcome == "unknown" and self._may_have_new_secret(call):
             return
@@ -390,11 +393,11 @@ class Answers(Judge):
         elif outcome == "ok":
             expect("ok" in answers, complaint)
         elif outcome in ("held", "timed-out"):
-            expect(answers[-1:] in (["held"], ["timed-out"]), complaint)
+            expect(is_contended, f"rule 2.8: the cluster has not said so in {complaint}")
             expect(self.world.now > call.at + self._limit(call) - 2, complaint)
         elif outcome == "unknown":
             expect(is_doubtful or since, complaint)
-            expect(answers[-1:] not in (["held"], ["timed-out"]), complaint)
+            expect(not is_contended, complaint)
         else:
             is_decided = answers[-1:] == ["deadlock"]
             expect(not is_doubtful or is_decided, complaint)

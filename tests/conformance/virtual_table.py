@@ -7,6 +7,7 @@ import re
 
 ANCHOR = "cachalot lease "
 REVOKED = {"reason": "revoked", "text": "conformance"}
+RIVAL = {"name": "n9", "owner": "rival"}
 _UNITS_MS = {"ns": 1e-6, "us": 1e-3, "ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000}
 
 
@@ -116,7 +117,7 @@ class Table:
 
         def time_out():
             if self._waiters.get(key) is waiter:
-                self._give_up(key, failure(409, "timed-out"))
+                self._give_up(key, failure(409, "timed-out", holder=RIVAL))
 
         self._world.later(wait_ms, time_out)
 

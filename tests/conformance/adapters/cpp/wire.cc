@@ -131,6 +131,7 @@ AgentReply FromStreamResponse(uint64_t id, const Json& body) {
                       .is_portable = body.value("portable", false),
                       .orders_writes = body.value("orders_writes", false)};
   reply.answer.text = lock.text;
+  if (body.contains("holder")) reply.answer.holder.emplace();
   for (const char* const list : {"locks", "notices", "missing"}) {
     for (const Json& each : body.value(list, Json()))
       reply.leases.push_back(ToReport(each));
