@@ -3,6 +3,7 @@
 import contextlib
 import os
 import signal
+import socket
 import subprocess
 import threading
 import time
@@ -14,10 +15,19 @@ from tests.services.history import Exit
 GRACE_S = 40
 
 
+def free_address():
+    """As survey.free_address(), but also for cpp-httplib, which binds with only SO_REUSEPORT."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        server.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
+        with socket.create_connection(server.getsockname()):
+            server.accept()[0].close()
+        return "%s:%d" % server.getsockname()
+
+
 class Replica:
     def __init__(self, name, folder, history):
         self.name, self._history = name, history
-        self.address = survey.free_address()
+        self.address = free_address()
         self.log = folder / f"{name}.log"
         self._worker_exits = folder / f"{name}.exits"
         self.environment = {"LISTEN": self.address, "WORKER_EXITS": str(self._worker_exits)}

@@ -22,6 +22,7 @@ exports_files(
 
 room(
     name = "election_main",
+    alwayslink = True,
     tags = ["manual"],
     deps = [
         "//:cachalot",

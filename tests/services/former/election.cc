@@ -16,9 +16,14 @@
 
 namespace {
 
+std::string Setting(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
 // One step is ten writes.
 void Schedule(const std::stop_token& stop, uint64_t token) {
-  httplib::Client store(std::getenv("STORE"));
+  httplib::Client store(Setting("STORE"));
   while (!stop.stop_requested()) {
     for (int write = 0; write < 10; ++write) {
       store.Put(absl::StrCat("/tick?token=", token), "tick", "text/plain");
@@ -45,11 +50,11 @@ int main() {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 
   cachalot::CoordinatorOptions options;
-  options.name = std::getenv("NAME");
-  options.bind = std::getenv("BIND");
-  options.seeds = absl::StrSplit(std::getenv("SEEDS"), ',');
-  options.founders = absl::StrSplit(std::getenv("FOUNDERS"), ',');
-  options.data_dir = std::getenv("DATA_DIR");
+  options.name = Setting("NAME");
+  options.bind = Setting("BIND");
+  options.seeds = absl::StrSplit(Setting("SEEDS"), ',');
+  options.founders = absl::StrSplit(Setting("FOUNDERS"), ',');
+  options.data_dir = Setting("DATA_DIR");
   const auto coordinator = cachalot::Coordinator::Create(options).value();
   std::jthread leader([&](const std::stop_token& shutdown) {
     while (!shutdown.stop_requested()) {
