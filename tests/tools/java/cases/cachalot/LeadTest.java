@@ -20,6 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -196,6 +198,39 @@ final class LeadTest {
     client.drain(Duration.ZERO);
     term.end.complete(assertThrows(CachalotException.class, () -> client.acquire("step")));
     assertFalse(leader.result());
+  }
+
+  @Test
+  void aShutdownLooksAtTheCauseOfAFailedFuture() throws Exception {
+    other.drain(LONG);
+    CompletableFuture<HeldLock> refused = other.acquireAsync("step");
+    for (Exception error : List.of(assertThrows(CompletionException.class, refused::join),
+        assertThrows(ExecutionException.class, refused::get),
+        new ExecutionException(new CompletionException(new CancellationException())),
+        new CompletionException(new IOException()))) {
+      Task<Boolean> leader = lead(client, LONG);
+      Term term = terms.take();
+      leader.thread().interrupt();
+      term.stop.await();
+      term.end.complete(error);
+      if (error.getCause() instanceof IOException) {
+        assertSame(error, leader.failure(CompletionException.class));
+      } else {
+        assertTrue(leader.result());
+      }
+    }
+  }
+
+  @Test
+  void theLogNamesAMaximumHoldAsTheCause() throws Exception {
+    Task.start(() -> {
+      client.election("e").lead((lock, stop) -> stop.await(),
+          LockOptions.defaults().holdAtMost(Duration.ofSeconds(3)), () -> {});
+      return null;
+    });
+    log.await("campaigning again");
+    assertTrue(log.with("campaigning again").get(0).contains("maximum hold"));
+    assertEquals(List.of(), log.with("not renewed"));
   }
 
   @Test

@@ -6,6 +6,8 @@ import cachalot.core.Time;
 import cachalot.io.Threads;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** One call of {@link Election#lead}. An interrupt of the calling thread stays in its flag. */
@@ -134,6 +136,9 @@ final class Candidate<E extends Exception> {
 
   /** The last of these is a refused acquire, or {@link HeldLock#checkHeld} after a close. */
   private static boolean isCancellation(Throwable failure) {
+    if (failure instanceof CompletionException || failure instanceof ExecutionException) {
+      return isCancellation(failure.getCause());
+    }
     return failure instanceof InterruptedException || failure instanceof CancellationException
         || failure instanceof CachalotException error && error.reason() == Reason.CLOSED;
   }

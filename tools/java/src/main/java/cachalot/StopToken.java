@@ -16,6 +16,8 @@ public final class StopToken {
   static final Reply RETURNED = Reply.refusal("closed", "the work has returned");
   static final Reply DANGER = Reply.refusal(
       "unavailable", "the leadership is in danger, because its lock was not renewed in time");
+  static final Reply MAXIMUM_HOLD =
+      Reply.refusal("not-held", "the leader's lock is about to reach its maximum hold");
 
   private final HeldLock lock;
   private final Result<Reply> cause = new Result<>();
@@ -53,7 +55,7 @@ public final class StopToken {
   /** The first reason to stop, or null. */
   Reply cause() {
     if (Clock.SYSTEM.now() >= lock.lease.promise().dangerAt()) {
-      request(DANGER);
+      request(lock.lease.whyExpired() == Reply.HELD_TOO_LONG ? MAXIMUM_HOLD : DANGER);
     }
     return cause.join(0);
   }
