@@ -368,7 +368,7 @@ public final class Client implements AutoCloseable {
   }
 
   Reply call(BiConsumer<Core, Consumer<Reply>> task) {
-    return loop.call(task).join();
+    return loop.callUntilDanger(task).join();
   }
 
   static Reply check(String subject, Reply reply) {

@@ -50,8 +50,12 @@ public final class Election {
    * danger. The lease is 30 s, and the label is the client's owner.
    *
    * <p>It returns after a shutdown: {@link Client#drain}, {@link Client#close}, or an interrupt of
-   * the calling thread, whose flag stays set. The work is asked to stop, and is never interrupted.
-   * It also returns when the work has returned without being asked to.
+   * the calling thread, whose flag stays set. The work is asked to stop, and is interrupted only
+   * within {@link StopToken#interruptibly}, which its acquires need. This also returns when the
+   * work has returned without being asked to.
+   *
+   * <p>From when the leadership is in danger until the work has returned, the client's releases,
+   * hand-overs, writes and reads do not wait for the cluster, and end as at its timeout.
    *
    * <p><b>If the work still runs when the lock's validity is about to end, this halts the JVM</b>
    * with the exit code 70, so that no successor starts beside it.

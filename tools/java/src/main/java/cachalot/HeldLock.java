@@ -220,7 +220,7 @@ public final class HeldLock implements AutoCloseable {
       if (isReleased.getAndSet(true)) {
         return;
       }
-      result = client.loop.call((core, done) -> lease.release(heir, done));
+      result = client.loop.callUntilDanger((core, done) -> lease.release(heir, done));
     } catch (Error e) {
       client.loop.fail(e);
       throw e;

@@ -5,6 +5,8 @@ import cachalot.core.Time;
 import cachalot.io.Clock;
 import cachalot.io.Result;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Asks the work of {@link Election#lead} to return: at a shutdown, when the lock is lost or
@@ -12,6 +14,22 @@ import java.time.Duration;
  * not end the renewals. Any thread may use it.
  */
 public final class StopToken {
+  /**
+   * A call that waits until it has a result, or is interrupted.
+   *
+   * @param <T> the type of its result
+   */
+  @FunctionalInterface
+  public interface Wait<T> {
+    /**
+     * Makes the call.
+     *
+     * @return its result
+     * @throws InterruptedException if the thread is interrupted
+     */
+    T call() throws InterruptedException;
+  }
+
   static final Reply SHUTDOWN = Reply.refusal("closed", "the leader is shutting down");
   static final Reply RETURNED = Reply.refusal("closed", "the work has returned");
   static final Reply DANGER = Reply.refusal(
@@ -21,6 +39,8 @@ public final class StopToken {
 
   private final HeldLock lock;
   private final Result<Reply> cause = new Result<>();
+  /** The thread of each open call of {@link #interruptibly}. */
+  private final List<Thread> waiters = new ArrayList<>();
 
   StopToken(HeldLock lock) {
     this.lock = lock;
@@ -52,6 +72,38 @@ public final class StopToken {
     return isRequested();
   }
 
+  /**
+   * Makes a call in this thread, and interrupts it if the work must return, as in {@code
+   * stop.interruptibly(() -> client.acquire("job"))}. That interrupt does not outlast the call. If
+   * the call succeeds all the same, its result is returned, so that no lock is left behind.
+   *
+   * @param <T> the type of the result
+   * @param wait a call that an interrupt ends
+   * @return the result of the call
+   * @throws InterruptedException if the work must return, or the thread is interrupted
+   */
+  public <T> T interruptibly(Wait<T> wait) throws InterruptedException {
+    synchronized (this) {
+      if (isRequested()) {
+        throw new InterruptedException(cause().text());
+      }
+      waiters.add(Thread.currentThread());
+    }
+    try {
+      return wait.call();
+    } finally {
+      endWait();
+    }
+  }
+
+  private synchronized void endWait() {
+    waiters.remove(Thread.currentThread());
+    // An enclosing call still needs the interrupt.
+    if (cause.join(0) != null && !waiters.contains(Thread.currentThread())) {
+      Thread.interrupted();
+    }
+  }
+
   /** The first reason to stop, or null. */
   Reply cause() {
     if (Clock.SYSTEM.now() >= lock.lease.promise().dangerAt()) {
@@ -61,6 +113,12 @@ public final class StopToken {
   }
 
   synchronized void request(Reply reason) {
-    cause.complete(reason);
+    if (cause.join(0) == null) {
+      cause.complete(reason);
+      // An iterator would need memory.
+      for (int i = 0; i < waiters.size(); i++) {
+        waiters.get(i).interrupt();
+      }
+    }
   }
 }

@@ -25,6 +25,7 @@ final class Watchdog {
   private final Thread thread = Threads.create("cachalot-watchdog", this::watch);
   private final Thread reporter;
   private volatile boolean isCancelled;
+  private boolean isInDanger;
 
   Watchdog(HeldLock lock, StopToken stop, Runnable onOverrun) {
     this.lock = lock;
@@ -45,9 +46,20 @@ final class Watchdog {
     thread.start();
   }
 
-  void cancel() {
+  synchronized void cancel() {
+    if (isInDanger && !isCancelled) {
+      lock.client.loop.endDanger();
+    }
     isCancelled = true;
     LockSupport.unpark(thread);
+  }
+
+  /** The danger lasts until the work returns, even if a renewal succeeds. */
+  private synchronized void beginDanger() {
+    if (!isInDanger && !isCancelled) {
+      isInDanger = true;
+      lock.client.loop.beginDanger();
+    }
   }
 
   private void watch() {
@@ -55,12 +67,14 @@ final class Watchdog {
       long now = Clock.SYSTEM.now();
       // A revocation or a loss does not change the last confirmation.
       Promise promise = lock.lease.promise();
-      boolean isStopping = stop.isRequested();
+      if (stop.isRequested() && now >= promise.dangerAt()) {
+        beginDanger();
+      }
       if (now >= promise.stopAt() && !isCancelled) {
         overrun(Math.min((promise.deadline() - promise.stopAt()) / 4, LOG_TIMEOUT_MAX));
         return;
       }
-      long next = isStopping ? promise.stopAt() : promise.dangerAt();
+      long next = isInDanger ? promise.stopAt() : promise.dangerAt();
       // Code in a container of applications may interrupt any thread.
       Thread.interrupted();
       LockSupport.parkNanos(Math.min(next - now, LONGEST_SLEEP));

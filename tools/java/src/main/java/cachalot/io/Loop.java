@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
@@ -35,11 +36,16 @@ public final class Loop implements Host {
   /** The selector's timeout does not count a suspend. */
   private static final long LONGEST_SLEEP = 250 * Time.MILLISECOND;
   private static final long RECOVERY_PAUSE = 50 * Time.MILLISECOND;
+  private static final Reply NOT_AWAITED = Reply.failure("unavailable",
+      "the call did not wait for the cluster, because a leadership of this client is in danger "
+          + "and its work must return", true);
   private static final int TASKS_PER_TURN = 1024;
 
   public final Helpers helpers = new Helpers();
   final Selector selector;
   final OpenCalls calls = new OpenCalls();
+  /** The terms whose leadership is in danger, and whose work has not returned. */
+  private final AtomicInteger dangers = new AtomicInteger();
 
   private final List<Connection.Dialer> agents;
   private final Thread thread = Threads.create("cachalot", this::run);
@@ -98,6 +104,44 @@ public final class Loop implements Host {
         task.accept(core, call);
       }
     });
+  }
+
+  /**
+   * Like {@link #call(BiConsumer)}, but while a leadership is in danger, the answer does not wait
+   * for the cluster. The request then goes on in the background.
+   */
+  public Result<Reply> callUntilDanger(BiConsumer<Core, Consumer<Reply>> task) {
+    Result<Reply> result = new Result<>();
+    OpenCalls.Call call = calls.add(result::complete);
+    post(any -> {
+      if (!call.isAnswered()) {
+        task.accept(core, call);
+        call.endsInDanger = true;
+        answerIfInDanger(call);
+      }
+    });
+    return result;
+  }
+
+  /** One more leadership is in danger, until {@link #endDanger}. Any thread may call this. */
+  public void beginDanger() {
+    dangers.incrementAndGet();
+    try {
+      post(any -> calls.snapshot().forEach(this::answerIfInDanger));
+    } catch (Error e) {
+      // The recovery answers every open call.
+      fail(e);
+    }
+  }
+
+  public void endDanger() {
+    dangers.decrementAndGet();
+  }
+
+  private void answerIfInDanger(OpenCalls.Call call) {
+    if (call.endsInDanger && dangers.get() > 0) {
+      call.accept(NOT_AWAITED);
+    }
   }
 
   /**

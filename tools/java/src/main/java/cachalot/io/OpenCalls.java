@@ -16,6 +16,8 @@ final class OpenCalls {
   final class Call implements Consumer<Reply> {
     private final Consumer<Reply> done;
     private boolean isAnswered;
+    /** Whether its request has started, and a leadership in danger ends the wait for it. */
+    boolean endsInDanger;
 
     private Call(Consumer<Reply> done) {
       this.done = done;
