@@ -173,11 +173,12 @@ void LockService::Renew(const HeldClaim& claim, absl::Duration ttl,
           .what = GrantRequest{claim.key, grant->token(), "",
                                GrantRequest::Renew{{.ttl = ttl}}}},
          {[grant, done = std::move(done)](Answer&& answer) mutable {
-           if (answer.outcome == Outcome::kOk) {
-             grant->ExtendLease(answer.lease_end);
-           }
-           done(std::move(answer));
-         }});
+            if (answer.outcome == Outcome::kOk) {
+              grant->ExtendLease(answer.lease_end);
+            }
+            done(std::move(answer));
+          },
+          /*is_read=*/false, grant});
 }
 
 void LockService::Release(const HeldClaim& claim, AnswerCallback done,
@@ -193,7 +194,7 @@ void LockService::Release(const HeldClaim& claim, AnswerCallback done,
   }
   Submit({.id = NewRequest().value(),
           .what = GrantRequest{claim.key, grant->token(), "", std::move(how)}},
-         {std::move(done)});
+         {.done = std::move(done), .grant = grant});
 }
 
 void LockService::GiveBack(const Grant& grant) {
@@ -212,7 +213,7 @@ void LockService::SetValue(const HeldClaim& claim, std::string value,
   Submit({.id = NewRequest().value(),
           .what = GrantRequest{claim.key, *token, "",
                                GrantRequest::Write{std::move(value), stays}}},
-         {std::move(done)});
+         {.done = std::move(done), .grant = grant});
 }
 
 void LockService::Ask(Request&& body, AnswerCallback done) {
@@ -427,6 +428,19 @@ void LockService::ReportWait() {
       WithKeys("the shutdown waits for the holders of ", std::move(keys)));
 }
 
+void LockService::ReportIfUnconfirmed(const Question& question,
+                                      const Answer& answer) {
+  const bool has_failed = answer.outcome == Outcome::kUnknown ||
+                          answer.outcome == Outcome::kUnavailable;
+  if (!has_failed || question.grant == nullptr ||
+      !question.grant->is_released())
+    return;
+  LogOrPrint(driver_->log(), LogEvent::kEndWaiting,
+             WithKeys("the shutdown has waited in vain for the cluster to "
+                      "confirm the release of ",
+                      {question.grant->key()}));
+}
+
 absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {
   if (!claim.token.IsNone()) return cache_.Resolve(claim.token);
   return grants_.FindByOwner(claim);
@@ -501,6 +515,7 @@ void LockService::Deliver(AnswerRequest& answered) {
   auto& [request, answer] = answered;
   if (answer.outcome == Outcome::kWithdrawn && is_ending()) answer = Ending();
   if (std::optional<Question> question = questions_.Take(request)) {
+    if (is_ending()) ReportIfUnconfirmed(*question, answer);
     return question->done(std::move(answer));
   }
   std::optional<Acquisition> acquisition = acquisitions_.Take(request);

@@ -201,6 +201,7 @@ class LockService : private EngineDriver::Delegate,
   struct Question {
     AnswerCallback done;
     bool is_read = false;
+    std::shared_ptr<Grant> grant;  // of a release, a renewal or a write
   };
 
   LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
@@ -228,6 +229,7 @@ class LockService : private EngineDriver::Delegate,
   // Logs for which locks the end waits, if it still waits after a second.
   void ScheduleWaitReport();
   void ReportWait();
+  void ReportIfUnconfirmed(const Question& question, const Answer& answer);
   // Answers all that is in flight, and tells holders that their locks are lost.
   void AbandonCalls();
   void AbandonGrants();

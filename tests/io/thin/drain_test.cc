@@ -130,6 +130,19 @@ TEST_P(DrainTest, ATimeoutNamesTheLocksAndNoLaterEndFreesThem) {
   }
 }
 
+TEST_P(DrainTest, NamesAReleaseThatAnOutageLeavesUnconfirmed) {
+  const OwnedCoordinator process = StartProcess();
+  std::optional<HeldLock> lock = process->Lock("key", LongTtl()).value();
+  auto drained = BeginDrain(*process);
+  {
+    const Silenced ann(*ann_), bob(*bob_), eve(*eve_);
+    lock.reset();
+    EXPECT_THAT(AwaitLog(LogEvent::kEndWaiting),
+                testing::EndsWith("the release of key"));
+  }
+  EXPECT_TRUE(drained.get().ok());
+}
+
 INSTANTIATE_TEST_SUITE_P(MemberAndClient, DrainTest, testing::Bool());
 
 }  // namespace
