@@ -49,14 +49,24 @@ void OverrunWatchdog::Watch() {
     const absl::Duration left =
         grant_->ValidUntil() - service_->ReadClock().fast;
     validity = std::max(validity, left);
-    const absl::Duration notice = validity / 4;
     const absl::Duration margin = std::min(validity / 10, absl::Seconds(1));
-    if (left <= margin) return React(left);
-    if (left <= notice) stop_.request_stop();
-    sleep =
-        std::min(left - (left > notice ? notice : margin), kWatchdogSleepMax);
+    if (left <= margin) {
+      React(left);
+      break;
+    }
+    SetEndangered(left <= validity / 3);
+    if (left <= validity / 4) stop_.request_stop();
+    sleep = std::min({left - margin, validity / 50, kWatchdogSleepMax});
   } while (has_ended_.wait_for(absl::ToChronoNanoseconds(sleep)) ==
            std::future_status::timeout);
+  SetEndangered(false);
+}
+
+void OverrunWatchdog::SetEndangered(bool is_endangered) {
+  if (std::exchange(is_endangered_, is_endangered) == is_endangered) return;
+  static_cast<void>(service_->Post([service = service_.get(), is_endangered] {
+    service->CountEndangeredLeader(is_endangered ? 1 : -1);
+  }));
 }
 
 void OverrunWatchdog::React(absl::Duration left) {

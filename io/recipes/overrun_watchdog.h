@@ -37,6 +37,7 @@ class OverrunWatchdog {
 
  private:
   void Watch();
+  void SetEndangered(bool is_endangered);
   // `left`: of the validity.
   void React(absl::Duration left);
 
@@ -46,6 +47,7 @@ class OverrunWatchdog {
   const std::function<void()> on_overrun_;
   std::promise<void> end_;
   const std::future<void> has_ended_ = end_.get_future();
+  bool is_endangered_ = false;  // as the service was told; of `thread_`
   std::thread thread_;
 };
 

@@ -238,8 +238,27 @@ void LockService::Watch(RequestId request, WatchRequest body,
 
 void LockService::Submit(ClientRequest&& request, Question&& question) {
   if (shutdown_.has_left()) return question.done(Left());
-  questions_.TryEmplace(RequestId(request.id), std::move(question));
+  const RequestId id(request.id);
+  questions_.TryEmplace(id, std::move(question));
   Submit(std::move(request));
+  if (endangered_leaders_ > 0) StopWaitingFor(id);
+}
+
+void LockService::CountEndangeredLeader(int change) {
+  endangered_leaders_ += change;
+  if (change < 0) return;
+  std::vector<RequestId> open;
+  for (const auto& [request, unused] : questions_) open.push_back(request);
+  for (const RequestId request : open) StopWaitingFor(request);
+}
+
+void LockService::StopWaitingFor(RequestId request) {
+  Question* const question = questions_.Find(request);
+  if (question == nullptr || question->grant == nullptr) return;
+  std::exchange(question->done, [](const Answer&) {})(
+      {.outcome = Outcome::kUnknown,
+       .text = "a leadership of this process is in danger, so the call does "
+               "not wait for the cluster"});
 }
 
 void LockService::Submit(ClientRequest&& request) {

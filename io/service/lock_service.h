@@ -141,6 +141,11 @@ class LockService : private EngineDriver::Delegate,
   void EndWaits();
   // Whether a request that is no read, such as a release, awaits its answer.
   bool HasOpenChanges() const;
+  // Counts the leaders whose validity is nearly over. While there is one,
+  // releases, renewals and writes are answered with kUnknown at once, and go on
+  // in the background. They take no stop token, so in an outage they would keep
+  // the leader's work from returning in time.
+  void CountEndangeredLeader(int change);
   // Releases each cached lock when it has no use.
   void RecallCachedLocks();
 
@@ -210,6 +215,7 @@ class LockService : private EngineDriver::Delegate,
   // Whether acquires and watches are refused, and with which answer.
   bool is_ending() const { return work_.is_draining() || drain_.has_begun(); }
   Answer Ending() const;
+  void StopWaitingFor(RequestId request);
   void Submit(ClientRequest&& request);
   void Submit(ClientRequest&& request, Question&& question);
   // Null, after it has called `done`, if `claim` names no grant.
@@ -274,6 +280,7 @@ class LockService : private EngineDriver::Delegate,
   ShutdownSequence shutdown_;
   HolderDrain drain_{*this, grants_};
   HolderWait holder_wait_ = HolderWait::kNone;
+  int endangered_leaders_ = 0;
   FastInstant report_wait_at_ = FastInstant::Never();
   SeedProblems seed_problems_;
   std::string state_dir_;

@@ -177,6 +177,27 @@ TEST_P(LeadTest, ABlockedLibraryThreadDelaysNeitherSignalNorOverrun) {
   EXPECT_EQ(election.Lead(work, shutdown.get_token()), absl::OkStatus());
 }
 
+TEST_P(LeadTest, InAnOutageTheCallsOfTheWorkDoNotCauseAnOverrun) {
+  const OwnedCoordinator process = StartProcess();
+  std::stop_source shutdown;
+  Election election(process.get(), "scheduler",
+                    {.ttl = 2 * kTtl, .on_overrun = [] { ADD_FAILURE(); }});
+  std::optional<Silenced> voters[3];
+  const auto step = [&](HeldLock& lock) {
+    voters[0].emplace(*ann_);
+    voters[1].emplace(*bob_);
+    voters[2].emplace(*eve_);
+    // Together, the timeouts of these and of the release exceed the lease.
+    for (int write = 0; write < 3; ++write)
+      EXPECT_FALSE(lock.SetValue("unconfirmed").ok());
+    shutdown.request_stop();
+  };
+  const auto work = [&](const HeldLock&, const std::stop_token&) {
+    return process->RunUnderLock("step", {}, step);
+  };
+  EXPECT_EQ(election.Lead(work, shutdown.get_token()), absl::OkStatus());
+}
+
 INSTANTIATE_TEST_SUITE_P(MemberAndClient, LeadTest, testing::Bool());
 
 }  // namespace
