@@ -72,11 +72,13 @@ void OverrunWatchdog::SetEndangered(bool is_endangered) {
 void OverrunWatchdog::React(absl::Duration left) {
   Logger* const log = service_->driver().log();
   LogText text = {
-      absl::StrCat("the work under ", Escape(grant_->key()),
-                   " has not returned, and its leadership is about to end",
-                   on_overrun_ == nullptr
-                       ? "; ending the process before a successor starts"
-                       : ""),
+      absl::StrCat(
+          "the work under ", Escape(grant_->key()),
+          " has not returned, and its leadership is about to end",
+          on_overrun_ == nullptr
+              ? "; ending the process before a successor starts. Make the work "
+                "stop sooner, or raise the ttl and the members' session_ttl"
+              : ""),
       {{"key", grant_->key()}, {"token", grant_->token().ToString()}}};
   if (on_overrun_ != nullptr) {
     LogOrPrint(log, LogEvent::kLeadOverrun, std::move(text));

@@ -23,7 +23,7 @@ std::optional<std::string> Store(const std::string& name,
                                  const cachalot::HeldLock& held,
                                  const std::string& value = "") {
   httplib::Client store(Setting("STORE", "http://127.0.0.1:8000"));
-  store.set_connection_timeout(2s);
+  store.set_connection_timeout(1s);
   store.set_read_timeout(2s);
   const std::string path = "/" + name + "?token=" + held.token().ToString();
   const httplib::Result result =
@@ -73,7 +73,10 @@ int main() {
   sigaddset(&signals, SIGINT);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 
+  const std::chrono::seconds lease(std::stoi(Setting("LEASE_SECONDS", "15")));
   cachalot::CoordinatorOptions options;
+  // A lock is valid only within the member's session, so raise both together.
+  options.lease.session_ttl = absl::FromChrono(lease);
   options.name = Setting("NAME", "r1");
   options.bind = Setting("BIND", "127.0.0.1:7946");
   options.seeds = absl::StrSplit(Setting("SEEDS", "127.0.0.1:7946"), ',');
@@ -86,7 +89,6 @@ int main() {
   const auto created = cachalot::Coordinator::Create(options);
   ExitUnlessOk(created.status());
   cachalot::Coordinator& cluster = **created;
-  const std::chrono::seconds lease(std::stoi(Setting("LEASE_SECONDS", "15")));
 
   httplib::Server server;
   server.Post(R"(/deposit/([\w-]+))", [&](const httplib::Request& request,
