@@ -229,7 +229,7 @@ func TestTheWatchdogOutlivesAFailedCoordinator(t *testing.T) {
 	d := newDouble(t)
 	c := lead(t, d.Coordinator, time.Minute)
 	done := receive(t, c.terms).ctx.Done()
-	panicInRelease(acquire(t, d.Coordinator, "victim", time.Hour, nil))
+	panicInRelease(t, d.Coordinator)
 	receive(t, done)
 	d.advance(time.Minute)
 	receive(t, c.overruns)

@@ -120,7 +120,7 @@ func TestALockThatTheAgentHasEndedIsLogged(t *testing.T) {
 func TestAFailedCoordinatorLogsItsLosses(t *testing.T) {
 	d := newDouble(t)
 	acquire(t, d.Coordinator, "held", time.Hour, nil)
-	panicInRelease(acquire(t, d.Coordinator, "victim", time.Hour, nil))
+	panicInRelease(t, d.Coordinator)
 	d.log.await(t, `lost the lock "held"`, "panicked")
 }
 
