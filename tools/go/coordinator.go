@@ -204,7 +204,7 @@ func (c *Coordinator) find(key string) *HeldLock {
 // Renew extends a lock that Lock took to duration from now.
 func (c *Coordinator) Renew(key string, duration time.Duration) error {
 	if lock := c.find(key); lock != nil {
-		return lock.Renew(context.Background(), duration)
+		return lock.Renew(untilDanger, duration)
 	}
 	return (&Error{Reason: ErrNotHeld}).of("renew", key)
 }

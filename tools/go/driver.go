@@ -46,7 +46,8 @@ type driver struct {
 	afterTurn func()        // may be nil
 	stopped   chan struct{} // closed when the holder is closed and has cleaned up
 
-	inbox inbox
+	inbox  inbox
+	danger danger
 
 	onFailure func()        // tells the holders; nil until there is one
 	failed    chan struct{} // closed when a panic has left the holder halfway through a change
@@ -63,6 +64,7 @@ func newDriver(names []string, config *Config) *driver {
 	d.now, d.outages = boottime.Now, outages{timeout: config.Timeout, log: d.log}
 	d.timer = time.AfterFunc(holder.Never, func() { d.do(func() { d.wakeAt = holder.Never }) })
 	d.timer.Stop()
+	d.danger.reset()
 	return d
 }
 
@@ -295,8 +297,17 @@ func (d *driver) call(ctx context.Context, prepare func(onDone holder.Handler) *
 // await waits for the reply. When ctx ends, it calls abandon, which must cause one.
 func (d *driver) await(ctx context.Context, replies replies, abandon func()) (*wire.Reply, *Error) {
 	var reply *wire.Reply
+	var inDanger <-chan struct{}
+	if ctx == untilDanger {
+		inDanger = d.danger.begun()
+	}
 	select {
 	case reply = <-replies:
+	case <-inDanger:
+		d.do(func() {}) // the call begins, and may be answered without the cluster
+		if reply = notAwaited(); len(replies) > 0 {
+			reply = <-replies
+		}
 	case <-d.failed:
 		return nil, afterPanic(true)
 	case <-ctx.Done():

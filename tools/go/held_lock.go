@@ -283,6 +283,10 @@ func (l *HeldLock) release(heir string) (bool, *Error) {
 	d.post(func() { l.beginRelease(heir) })
 	select {
 	case <-l.released:
+	case <-d.danger.begun():
+		if d.do(func() { l.answerRelease(notAwaited()) }); d.hasFailed() {
+			return false, afterPanic(true)
+		}
 	case <-d.failed:
 		return false, afterPanic(true)
 	}
@@ -312,9 +316,16 @@ func (l *HeldLock) beginRelease(heir string) bool {
 	l.coordinator.releasing[l] = true
 	h.Release(l.lease, heir, func(reply *wire.Reply) {
 		delete(l.coordinator.releasing, l)
-		l.result = reply
-		close(l.released)
+		l.answerRelease(reply)
 	})
 	delete(l.coordinator.held, l.token)
 	return true
+}
+
+// answerRelease sets the result of the release, unless it has one. It needs the driver's mutex.
+func (l *HeldLock) answerRelease(reply *wire.Reply) {
+	if !isClosed(l.released) {
+		l.result = reply
+		close(l.released)
+	}
 }

@@ -25,7 +25,9 @@ type term struct {
 	onOverrun func() // may be nil
 	returned  chan struct{}
 
-	trouble string // as in termStatus; under the driver's mutex
+	// Under the driver's mutex.
+	trouble    string // as in termStatus
+	isInDanger bool   // the driver's danger counts this term
 }
 
 // termStatus is a term at one instant.
@@ -77,6 +79,10 @@ func (t *term) observe() termStatus {
 		t.trouble = "was lost"
 	case left <= confirmation/3:
 		t.trouble = "was in danger"
+	}
+	if left <= confirmation/3 && t.lock.reason != ErrReleased && !t.isInDanger && !isClosed(t.returned) {
+		t.isInDanger = true
+		d.danger.enter()
 	}
 	return termStatus{
 		trouble: t.trouble, isReleased: t.lock.reason == ErrReleased,
@@ -137,6 +143,11 @@ func (t *term) resign() {
 	close(t.returned)
 	t.cancel()
 	c := t.lock.coordinator
+	c.driver.do(func() {
+		if t.isInDanger {
+			c.driver.danger.leave()
+		}
+	})
 	if _, err := t.lock.release(""); err != nil && err.Unknown {
 		c.driver.log.printf("%v", err.of("resign", t.lock.key))
 	}

@@ -29,15 +29,28 @@ func (l *HeldLock) Detach(ttl time.Duration) (string, error) {
 	}
 	if err == nil {
 		d := l.coordinator.driver
-		_, err = l.use(context.Background(), func(onDone holder.Handler) *holder.Call {
+		// A detachment that succeeds after its caller has left yields no ticket.
+		var isDetached, hasFailed bool
+		releaseOrphan := func() {
+			if isDetached && hasFailed {
+				d.holder.ReleaseDetached(l.lease)
+			}
+		}
+		_, err = l.use(untilDanger, func(onDone holder.Handler) *holder.Call {
 			l.coordinator.releasing[l] = true
 			d.holder.Detach(l.lease, ttl, func(reply *wire.Reply) {
 				delete(l.coordinator.releasing, l)
+				isDetached = reply.IsOK()
+				releaseOrphan()
 				onDone(reply)
 			})
 			return nil
 		})
-		d.do(func() { l.beginRelease("") }) // in case it was lost before
+		d.do(func() {
+			l.beginRelease("") // in case it was lost before
+			hasFailed = err != nil
+			releaseOrphan()
+		})
 	}
 	if err != nil {
 		return "", err.of("detach", l.key)

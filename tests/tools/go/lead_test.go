@@ -313,3 +313,56 @@ func TestLeadAcceptsTheContextOfALock(t *testing.T) {
 	must(t, receive(t, result))
 	must(t, outer.Release())
 }
+
+func TestInDangerNoCallWithoutAContextWaits(t *testing.T) {
+	t.Parallel()
+	for _, cause := range []string{"outage", "shutdown", "revocation"} {
+		cause := cause
+		t.Run(cause, func(t *testing.T) {
+			t.Parallel()
+			cluster := startCluster(t, 1)
+			a, other := cluster.agents[0], cluster.local(t, 0)
+			client := coordinator(t, &cachalot.Config{Timeout: time.Hour, Logf: (&journal{}).logf}, a.socket)
+			clock := takeClock(client)
+			c := lead(t, client, 30*time.Second)
+			work := receive(t, c.terms)
+			take := func(key string) *cachalot.HeldLock { return acquire(t, client, key, time.Hour, nil) }
+			open, late, handed, detached := take("open"), take("late"), take("handed"), take("detached")
+			must(t, client.Lock("by key", time.Hour))
+			switch cause {
+			case "shutdown":
+				c.cancel()
+			case "revocation":
+				must(t, other.Revoke(bounded(t), bossKey, 0, "enough"))
+				receive(t, work.ctx.Done())
+			}
+			must(t, take("before the danger").Release())
+
+			resume, begun := a.pause(t), open.Context().Done()
+			results := []<-chan error{inBackground(open.Release)}
+			receive(t, begun)
+			clock.advance(work.lock.Remaining() - 9*time.Second)
+			for _, call := range []func() error{
+				late.Release,
+				func() error { _, err := handed.HandOver("heir"); return err },
+				func() error { _, err := detached.Detach(time.Hour); return err },
+				func() error { return client.Renew("by key", time.Hour) },
+			} {
+				results = append(results, inBackground(call))
+			}
+			for _, result := range results {
+				err := receive(t, result)
+				expectError(t, err, cachalot.ErrUnavailable, cachalot.ErrUnknown)
+				expect(t, strings.Contains(err.Error(), "in danger"), true)
+			}
+			resume()
+			c.cancel()
+			must(t, c.end(t, nil))
+			must(t, take("after the work").Release())
+			for _, key := range []string{"open", "late", "handed", "detached"} {
+				acquire(t, other, key, time.Minute, nil)
+			}
+			expectError(t, open.Release(), cachalot.ErrUnknown)
+		})
+	}
+}

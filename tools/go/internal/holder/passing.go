@@ -60,6 +60,9 @@ func (h *Holder) Detach(lease *Lease, ttl time.Duration, onDone Handler) {
 	(&detachment{h, lease, ttl, h.Timers.Now + h.timeout, onDone}).renew()
 }
 
+// ReleaseDetached releases a lease for which Detach has succeeded.
+func (h *Holder) ReleaseDetached(lease *Lease) { h.giveBack(lease, "", "", nil) }
+
 func (d *detachment) renew() {
 	call := d.holder.Renew(d.lease, d.ttl, d.onRenewed)
 	call.AnswerBy = d.answerBy
