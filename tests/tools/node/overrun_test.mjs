@@ -8,6 +8,8 @@ import { runScript } from "./support.mjs";
 const WHY = /the work for "election\/\w+" has not returned.*ends the process/;
 const AS_PID_1 = ["unshare", "--map-root-user", "--pid", "--kill-child"];
 const LACKS_NAMESPACES = spawnSync(AS_PID_1[0], [...AS_PID_1.slice(1), "true"]).status !== 0;
+const PERMISSION = ["--permission", "--experimental-permission"]
+  .find((each) => process.allowedNodeEnvironmentFlags.has(each));
 
 // The lease gives a margin of a second, so that the exit precedes SIGKILL on a loaded machine too.
 const leader = (name, work, ttlMs = 10_000) => `import { execSync } from "node:child_process";
@@ -39,7 +41,9 @@ const CASES = {
   async "a synchronous loop exits with 70"() {
     // It sleeps first, so that it keeps a core busy only briefly.
     const work = `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8500); for (;;);`;
-    assert.match(await expectEnd(leader("loop", work), [70]), WHY);
+    const stderr = await expectEnd(leader("loop", work), [70]);
+    assert.match(stderr, WHY);
+    assert.match(stderr, /its event loop was blocked, or the process was paused/);
   },
 
   async "execSync is ended by SIGKILL"() {
@@ -104,15 +108,23 @@ const CASES = {
   },
 
   async "lead refuses to run without its thread, unless it has onOverrun"(t) {
-    const flag = ["--permission", "--experimental-permission"]
-      .find((each) => process.allowedNodeEnvironmentFlags.has(each));
-    if (!flag) return t.skip("this Node.js cannot forbid threads");
+    if (!PERMISSION) return t.skip("this Node.js cannot forbid threads");
     const { stdout } = await runScript(`const cluster = new Cluster();
       await cluster.lead("name", {}, () => console.log("unguarded"))
         .catch(({ code, message }) => console.log(code, message));
       await cluster.lead("name", { onOverrun() {} }, () => console.log("led"));`,
-    { flags: [flag, "--allow-fs-read=*"] });
+    { flags: [PERMISSION, "--allow-fs-read=*"] });
     assert.match(stdout, /^configuration .*allow worker threads, or pass onOverrun\nled\n$/);
+  },
+
+  async "under the permission model, lead works, and a blocked loop ends by SIGKILL"(t) {
+    if (!PERMISSION) return t.skip("this Node.js has no permission model");
+    const { end, stdout } = await runScript(`const cluster = new Cluster();
+      await cluster.lead("name", {}, () => console.log("led"));
+      await cluster.lead("name", { ttlMs: 1000 }, () => {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+      });`, { flags: [PERMISSION, "--allow-fs-read=*", "--allow-worker"] });
+    assert.deepEqual([end, stdout], ["SIGKILL", "led\n"]);
   },
 
   async "PID 1 exits with 70 in a loop, and right after a native call"(t) {

@@ -31,10 +31,12 @@ process.reallyExit(70);
 // ignores that signal, and exits by the pending interrupt when the call returns.
 const PROGRAM = `
 const { write } = require("node:fs");
-const { parentPort, receiveMessageOnPort } = require("node:worker_threads");
+const { parentPort, receiveMessageOnPort, workerData } = require("node:worker_threads");
 const alarms = new Map();
 let inspector, timer;
 try {
+  // Under the permission model, connectToMainThread aborts the process.
+  if (workerData.isRestricted) throw new Error("the permission model forbids it");
   inspector = new (require("node:inspector").Session)();
   inspector.connectToMainThread();
   inspector.disconnect();
@@ -65,7 +67,7 @@ function end({ line, marginMs }) {
   const sleep = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, marginMs / 4);
   alarms.clear();
   try {
-    const text = JSON.stringify(line + "; its event loop is blocked");
+    const text = JSON.stringify(line + "; its event loop was blocked, or the process was paused");
     const expression = "process._rawDebug('%s', " + text + ");" + ${JSON.stringify(EXIT)};
     inspector.connectToMainThread();
     inspector.post("Runtime.evaluate", { expression });
@@ -144,8 +146,9 @@ export class Watchdog {
 const say = (why: string): string => `cachalot: ${why}, so lead() ends the process`;
 
 function startThread(): Thread {
+  const workerData = { isRestricted: Boolean((process as { permission?: unknown }).permission) };
   // The process's flags and NODE_OPTIONS could preload code, or make the program an ES module.
-  const worker = new Worker(PROGRAM, { eval: true, execArgv: [], env: {} });
+  const worker = new Worker(PROGRAM, { eval: true, execArgv: [], env: {}, workerData });
   const onError = (error: Error): void => {
     if (current?.worker === worker) current = undefined;
     warn(`the watchdog of lead() has failed (${String(error)}), so work that blocks the event `
