@@ -134,3 +134,21 @@ check("a request that is under way at SIGTERM gets its result", async () => {
     }));
     console.log(await (await drained).keys);`), { end: 0, stdout: "paid\n[]\n", stderr: "" });
 });
+
+for (const [when, timeoutMs] of [["at its timeout", 100], ["after the last retry", LONG_MS]]) {
+  check(`drain names the releases that were not confirmed ${when}`, async ({ log }) => {
+    const link = relay();
+    await link.listen();
+    const client = connect({ agents: link.path, timeoutMs: 2000 });
+    const take = (name) => client.acquire(`${timeoutMs}/${name}`, { ttlMs: 3000 });
+    const [confirmed, before, during] = await Promise.all(["a", "b", "c"].map(take));
+    await confirmed.release();
+    link.pause();
+    void before.release();
+    const drained = client.drain(timeoutMs);
+    void during.release();
+    assert.deepEqual(await drained, []);
+    link.resume();
+    assert.equal((await log.matching(/confirmed the release of "\d+\/b", "\d+\/c";/)).length, 1);
+  });
+}

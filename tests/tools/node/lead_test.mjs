@@ -184,3 +184,41 @@ check("a failed client stops the work, and ends lead with its error", async ({ a
   }), { code: "closed", cause });
   assert.equal((await log.matching(/^lost the lock "election\/failed".*no room/)).length, 1);
 });
+
+for (const cause of ["an outage", "a shutdown", "a revocation"]) {
+  check(`in danger after ${cause}, no call without a signal waits`, async ({ b }) => {
+    const [link, shutdown] = [relay(), new AbortController()];
+    await link.listen();
+    const client = connect({ agents: link.path, timeoutMs: LONG_MS });
+    const take = (name) => client.acquire(`${cause}/${name}`, { ttlMs: LONG_MS });
+    const [early, late, detached, kept] = await Promise.all(["a", "b", "c", "d"].map(take));
+    const refusal = { code: "unavailable", message: /leadership of "election\/a.*in danger/ };
+    const unknown = { ...refusal, effect: "unknown" };
+    const options = { ttlMs: 4000, signal: shutdown.signal, onOverrun() {} };
+    let terms = 0;
+    await client.lead(cause, options, async (leadership, stop) => {
+      if (terms++ > 0) return;
+      if (cause === "a shutdown") shutdown.abort();
+      if (cause === "a revocation") await b.revoke(`election/${cause}`, "enough");
+      if (cause !== "an outage") await aborted(stop);
+      await kept.setValue("before the danger");
+      link.pause();
+      await Promise.all([
+        early.release(),
+        assert.rejects(kept.setValue("open"), unknown),
+        assert.rejects(detached.detach(), unknown),
+      ]);
+      assert.ok(stop.aborted && leadership.remainingMs <= 4000 / 3);
+      await late.release();
+      await assert.rejects(kept.setValue("later"), unknown);
+      await assert.rejects(client.verify(kept.key, kept.token), refusal);
+      await assert.rejects(client.revoke("nothing", "enough"), unknown);
+      link.resume();
+      shutdown.abort();
+    });
+    await kept.setValue("after the work");
+    await kept.release();
+    for (const { key } of [early, late, detached]) await b.withLock(key, {}, () => {});
+    await client.close();
+  });
+}

@@ -80,7 +80,7 @@ export class Client {
     checkKey(key, "key");
     checkToken(token, "token");
     try {
-      await this.#session.read("verify", { key, token: String(token) });
+      await this.#session.verify(key, String(token));
       return true;
     } catch (error) {
       if (error instanceof CachalotError && error.code === "not-held") return false;

@@ -15,6 +15,11 @@ export async function drain(session: Session, timeoutMs: number): Promise<string
     warn(`drain() timed out after ${timeoutMs} ms and closed the client; `
       + `still held until their release or the end of their validity: ${nameLocks(keys)}`);
   }
+  const unconfirmed = session.takeUnconfirmedReleases();
+  if (unconfirmed.length > 0) {
+    warn("drain() closed the client, but no agent has confirmed the release of "
+      + `${nameLocks(unconfirmed)}; each may stay held until its lease ends`);
+  }
   // Warnings are printed in a later tick, and the caller is likely to exit next.
   await new Promise((resolve) => setImmediate(resolve));
   return keys;

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Claim, Wish } from "./core/acquisition.js";
+import type { Call } from "./core/calls.js";
 import { Core } from "./core/core.js";
 import { type Held, Lease, type Terms } from "./core/lease.js";
 import {
@@ -18,6 +19,8 @@ const DRAINING = failure("closed", "the client is draining, so it begins no acqu
 
 const logLoss = ({ key }: Lease, reason: string): void => warn(`lost the lock "${key}": ${reason}`);
 
+interface Release { key: string; resolve: () => void; isReported?: boolean }
+
 /** Presents the core's operations as promises that a signal can cancel. */
 export class Session {
   isDraining = false;
@@ -32,6 +35,12 @@ export class Session {
   private readonly awaited = new Set<() => void>();
   /** The open acquires, adoptions and watches, by their entry in `awaited`. */
   private readonly waits = new Map<() => void, GiveUp | void>();
+  /** The application's releases that the core still tries, or that failed during a drain. */
+  private readonly releases = new Map<Call, Release>();
+  /** The leaderships that are in danger, until their work has returned. */
+  private readonly endangered = new Set<Lease>();
+  /** Each ends the wait for a call that takes no signal. */
+  private readonly interrupts = new Set<() => void>();
   private closing?: Promise<void>;
   private isWaitLogged = false;
 
@@ -59,29 +68,67 @@ export class Session {
     return this.call((done) => this.core.read(route, body, done, isEndless), signal, isWait);
   }
 
+  verify(key: string, token: string): Promise<unknown> {
+    const body = { key, token };
+    return this.callUntilDanger((done) => this.core.read("verify", body, done), "refused");
+  }
+
   revoke(key: string, reason: string): Promise<unknown> {
-    return this.call((done) => this.core.revoke(key, reason, done));
+    return this.callUntilDanger((done) => this.core.revoke(key, reason, done));
   }
 
   write(lease: Lease, fields: Body): Promise<unknown> {
     this.stopReason(lease);
-    return this.call((done) => this.core.write(lease, fields, done));
+    return this.callUntilDanger((done) => this.core.write(lease, fields, done));
   }
 
   detach(lease: Lease, ttlMs: number): Promise<unknown> {
-    return this.call((done) => this.core.detach(lease, ttlMs, done));
+    return this.callUntilDanger((done, isAwaited) => this.core.detach(lease, ttlMs, (report) => {
+      // Nobody would get the ticket.
+      if (report.outcome === "ok" && !isAwaited()) this.core.releaseDetached(lease);
+      done(report);
+    }));
   }
 
-  /** Waits for at most the timeout. The core goes on trying after that. */
+  /** Waits until the timeout or a danger at most. The core goes on trying after that. */
   release(lease: Lease, heir?: string): Promise<void> {
     return new Promise((resolve) => {
       if (this.driver.failure) return resolve();
       this.awaited.add(resolve);
-      this.driver.run(() => this.core.release(lease, heir, () => {
+      const call = this.driver.run(() => this.core.release(lease, heir, () => {
         this.awaited.delete(resolve);
         resolve();
       }));
+      if (!call) return;
+      this.releases.set(call, { key: lease.key, resolve });
+      call.onEnd = ({ outcome }) => {
+        if (!this.isDraining || outcome === "ok" || outcome === "not-held") {
+          this.releases.delete(call);
+        }
+      };
+      if (this.endangered.size > 0) resolve();
     });
+  }
+
+  /** The keys whose release has no confirmation, in order. Each release is reported once. */
+  takeUnconfirmedReleases(): string[] {
+    const keys = new Set<string>();
+    for (const release of this.releases.values()) {
+      if (!release.isReported) keys.add(release.key);
+      release.isReported = true;
+    }
+    return [...keys].sort();
+  }
+
+  /** Until `endDanger`, no call without a signal waits, so that the leader's work can return. */
+  beginDanger(leadership: Lease): void {
+    this.endangered.add(leadership);
+    for (const { resolve } of this.releases.values()) resolve();
+    for (const interrupt of this.interrupts) interrupt();
+  }
+
+  endDanger(leadership: Lease): void {
+    this.endangered.delete(leadership);
   }
 
   scope(lease: Lease): void {
@@ -158,6 +205,29 @@ export class Session {
     this.ender.abort(errorOf(CLOSED));
     this.driver.run(() => this.core.close());
     return this.closing ??= this.driver.stop();
+  }
+
+  /** For a call that takes no signal. At a danger it rejects, and goes on in the background. */
+  private callUntilDanger(
+    start: (done: Done, isAwaited: () => boolean) => void, effect: Effect = "unknown",
+  ): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      let isAnswered = false;
+      const interrupt = (): void => {
+        if (isAnswered) return;
+        const [{ key }] = this.endangered;
+        this.interrupts.delete(interrupt);
+        reject(new CachalotError("unavailable", `the leadership of "${key}" is in danger, so the `
+          + "call does not wait for the cluster", effect));
+      };
+      this.interrupts.add(interrupt);
+      void this.call((done) => void start((report) => {
+        isAnswered = true;
+        done(report);
+      }, () => this.interrupts.has(interrupt)))
+        .then(resolve, reject).then(() => this.interrupts.delete(interrupt));
+      if (this.endangered.size > 0) interrupt();
+    });
   }
 
   private call<T>(

@@ -14,6 +14,7 @@ export class Term {
   private readonly live = new LiveSignal(() => this.stopReason());
   readonly stop = this.live.signal;
   private state: "new" | "working" | "overrun" | "ended" = "new";
+  private isInDanger = false;
   private timer?: NodeJS.Timeout;
   private guarded?: { deadline: number; isLost: boolean };
   private unsubscribers: (() => void)[] = [];
@@ -42,6 +43,7 @@ export class Term {
     this.review();
     const reason = this.live.update();
     this.state = "ended";
+    this.session.endDanger(this.lease);
     clearTimeout(this.timer);
     for (const unsubscribe of this.unsubscribers) unsubscribe();
     if (this.reaction instanceof Watchdog) this.reaction.disarm();
@@ -73,8 +75,13 @@ export class Term {
     const { lease, reaction, session } = this;
     clearTimeout(this.timer);
     const now = session.now();
+    if (!this.isInDanger && now >= this.dangerAt) {
+      this.isInDanger = true;
+      session.beginDanger(lease);
+    }
     if (now < lease.stopAt) {
-      const dueAt = this.live.update() ? lease.stopAt : this.dangerAt;
+      this.live.update();
+      const dueAt = this.isInDanger ? lease.stopAt : this.dangerAt;
       this.timer = setTimeout(() => this.review(), Math.min(dueAt - now, SLEEP_MAX_MS));
       return;
     }

@@ -101,8 +101,13 @@ export class Core {
     });
   }
 
-  release(lease: Lease, heir?: string, done?: Done): void {
-    this.leases.release(lease, heir, done);
+  release(lease: Lease, heir?: string, done?: Done): Call | undefined {
+    return this.leases.release(lease, heir, done);
+  }
+
+  /** Releases a lock for which `detach` has succeeded. */
+  releaseDetached(lease: Lease): void {
+    this.channel.giveBack(lease, lease.terms.ttlMs);
   }
 
   detach(lease: Lease, ttlMs: number, done: Done): void {
