@@ -7,6 +7,7 @@ import subprocess
 import sys
 import threading
 import unittest
+from unittest import mock
 
 import cachalot
 import cachalot.testing
@@ -16,6 +17,14 @@ from tests.tools.python.agents import (
 )
 
 KEY = "election/boss"
+HOUR = 3600
+
+
+def leave(held, seconds):
+    """Leaves the lock so much of a confirmation of one hour."""
+    lease, now = held._handle._lease, held._handle._driver.clock.read()
+    lease.valid_until = now + seconds
+    lease.confirmed_for = HOUR
 
 
 class Work:
@@ -137,21 +146,95 @@ class WithDouble(unittest.TestCase):
     def test_on_overrun_is_called_once_and_counts_from_the_last_confirmation(self):
         overruns = queue.Queue()
 
-        def on_overrun(held):
-            overruns.put(held._handle._lease.valid_until - self.cluster._driver().clock.read())
+        def left(held):
+            return held._handle._lease.valid_until - self.cluster._driver().clock.read()
 
-        leading = self.lead(work := Work(), ttl=2, on_overrun=on_overrun)
-        work.next_term()
+        leading = self.lead(work := Work(), ttl=2, on_overrun=lambda held: overruns.put(left(held)))
+        held, _ = work.next_term()
         with self.assertLogs("cachalot") as logs:
             self.cluster.revoke(KEY, "enough")
             self.assertLessEqual(overruns.get(timeout=PATIENCE_S), 0.2)
             await_true("the log", lambda: "has not returned" in logs.output[-1])
+            # Until then the term is in danger, and a read fails.
+            await_true("the end of the validity", lambda: left(held) < 0)
             await_true("the expiry", lambda: self.election.leader() is None)
         self.shutdown.set()
         self.assertFalse(leading.done())
         work.may_return.release()
         leading.result(PATIENCE_S)
         self.assertTrue(overruns.empty())
+
+
+class InDanger(unittest.TestCase):
+    """The tests set the validity of the leadership, and the client's timeout ends no call."""
+
+    def setUp(self):
+        self.cluster = self.enterContext(cachalot.testing.Cluster())
+        self.cluster._settings = self.cluster._settings._replace(timeout=HOUR)
+        self.enterContext(mock.patch.object(cachalot._library.logger, "disabled", True))
+        self.driver, self.election = self.cluster._driver(), self.cluster.election("boss")
+        self.shutdown, self.work = threading.Event(), Work()
+        self.leading = in_background(
+            self.election.lead, self.work, self.shutdown, ttl=HOUR, on_overrun=id
+        )
+        self.held, self.stop = self.work.next_term()
+        self.addCleanup(self.work.may_return.release, 2)
+        self.addCleanup(self.shutdown.set)
+
+    def leave(self, seconds):
+        leave(self.held, seconds)
+
+    def lock(self, key):
+        return self.cluster.lock(key, HOUR)
+
+    def check_that_a_write_waits(self, held):
+        self.assertIsNone(in_background(held.set_value, "confirmed").result(PATIENCE_S))
+
+    def test_no_call_without_a_signal_waits_for_the_cluster(self):
+        ticket = self.lock("ticket").detach()
+        first, second, third, fourth, block = map(self.lock, "abcde")
+        with silence(self.cluster):
+            calls = [in_background(first.release)]
+            await_true("the release", lambda: self.driver.holder.calls.open)
+            self.shutdown.set()
+            self.leave(HOUR / 4)
+            calls += [
+                in_background(second.hand_over, "heir"),
+                in_background(third.set_value, "late"),
+                in_background(third.renew, HOUR),
+                in_background(fourth.detach),
+                in_background(self.election.proclaim, self.held, "address"),
+                in_background(self.cluster.adopt, ticket),
+            ]
+            for call in calls:
+                with self.assertRaisesRegex(cachalot.OutcomeUnknown, f"{KEY}.*in danger"):
+                    call.result(PATIENCE_S)
+            with self.assertRaisesRegex(cachalot.Unavailable, "in danger"):
+                in_background(self.cluster.get, "a").result(PATIENCE_S)
+            in_background(block.__enter__().__exit__, None, None, None).result(PATIENCE_S)
+        self.leave(HOUR)
+        await_true("the releases", lambda: not any(map(self.cluster.locks, "abd")))
+        self.assertEqual(self.cluster.get("c").value, b"late")
+
+    def test_the_rule_holds_only_while_the_term_is_in_danger(self):
+        inner = self.lock("inner")
+        self.shutdown.set()
+        self.assertTrue(self.work.was_stopped())
+        self.check_that_a_write_waits(inner)
+        for seconds in HOUR, 0:
+            self.leave(HOUR / 4)
+            self.assertRaises(cachalot.OutcomeUnknown, inner.set_value, "unconfirmed")
+            self.leave(seconds)
+            self.check_that_a_write_waits(inner)
+
+    def test_the_rule_ends_with_the_work(self):
+        inner = self.lock("inner")
+        self.shutdown.set()
+        self.leave(HOUR / 4)
+        self.assertRaises(cachalot.OutcomeUnknown, inner.set_value, "unconfirmed")
+        self.work.may_return.release()
+        self.leading.result(PATIENCE_S)
+        self.check_that_a_write_waits(inner)
 
 
 class WithAsyncio(unittest.IsolatedAsyncioTestCase):
@@ -202,6 +285,23 @@ class WithAsyncio(unittest.IsolatedAsyncioTestCase):
         self.assertIsNotNone(await self.election.leader())
         self.may_return.set()
         self.assertEqual(await asyncio.gather(leading, draining), [None, []])
+
+    async def test_a_danger_ends_the_acquire_and_the_release_of_the_work(self):
+        async def work(held, stop):
+            inner = await self.cluster.lock("inner")
+            with silence(self.cluster._client):
+                waiting = asyncio.create_task(self.cluster.lock("inner", cancel=stop))
+                releasing = asyncio.create_task(inner.release_async())
+                await asyncio.sleep(0)
+                leave(held, HOUR / 4)
+                with self.assertRaises(cachalot.Cancelled):
+                    await waiting
+                shutdown.set()
+                await releasing
+
+        shutdown = asyncio.Event()
+        with self.assertRaisesRegex(cachalot.OutcomeUnknown, "in danger"):
+            await asyncio.wait_for(self.election.lead(work, shutdown), PATIENCE_S)
 
     async def test_an_error_of_the_work_is_propagated(self):
         async def work(held, stop):

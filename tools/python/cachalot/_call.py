@@ -5,7 +5,6 @@ from __future__ import annotations
 import abc
 import contextlib
 import sys
-import threading
 from typing import (
     Any, Callable, Coroutine, Generator, Iterable, Mapping, Optional, Protocol, TypeVar, Union,
 )
@@ -14,7 +13,7 @@ import cachalot
 from cachalot import _arguments, _losses, _unpatched, _watch
 from cachalot._arguments import Duration, Text
 from cachalot._errors import Cancelled, Deadlock, Error
-from cachalot._future import is_plain_event
+from cachalot._future import CancelEvent, is_plain_event
 from cachalot._library import logger
 from cachalot._signal import Signal
 from cachalot._ticket import Ticket
@@ -31,7 +30,7 @@ PAUSE_MIN = 0.0005
 PAUSE_MAX = 0.02
 
 
-def check_cancel(cancel: Optional[threading.Event]) -> None:
+def check_cancel(cancel: Optional[CancelEvent]) -> None:
     if cancel is not None and cancel.is_set():
         raise Cancelled("cancelled by the caller")
 
@@ -43,7 +42,7 @@ def check_callback(name: str, callback: object) -> None:
         raise TypeError(f"{name} is called in a thread, so it must be a plain function")
 
 
-def poll_interval_ms(cancel: Optional[threading.Event], *, is_thread: bool = True) -> int:
+def poll_interval_ms(cancel: Optional[CancelEvent], *, is_thread: bool = True) -> int:
     """For a wait that its result wakes. Thousands of them must cost nothing."""
     must_poll = not is_plain_event(cancel) and cancel is not None
     must_poll |= is_thread and _watch.awaits_interrupts()
@@ -91,7 +90,7 @@ class Request:
         owner: Optional[Text] = None,
         renew: bool = True,
         raise_on_loss: bool = False,
-        cancel: Optional[threading.Event] = None,
+        cancel: Optional[CancelEvent] = None,
         mode: str = "exclusive",
         permits: int = 0,
         takes: int = 1,

@@ -32,6 +32,15 @@ class Query(NamedTuple):
     # For how long it is repeated. None: for the client's timeout.
     patience: Optional[float] = None
 
+    @property
+    def is_wait(self) -> bool:
+        """Of a watch, an observer or connect(), unlike a read that the client's timeout limits."""
+        return self.route == "events" or self.patience is not None
+
+    @property
+    def has_effect(self) -> bool:
+        return self.route == "revoke"
+
 
 class Call:
     """One request with its retries."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import os
 import re
-import threading
 from typing import (
     Any, AsyncIterator, Callable, Iterable, Iterator, NamedTuple, Optional, TypeVar, Union,
 )
@@ -18,6 +17,7 @@ from cachalot._drain import Drain
 from cachalot._driver import Driver
 from cachalot._election import AsyncElection, Election
 from cachalot._errors import Error, NotGrantedInTime, Unavailable
+from cachalot._future import CancelEvent
 from cachalot._grant import ClientAttempt, result, result_async
 from cachalot._locker import Decorator, Key, Locker, takes_a_key_and_the_rest_of, takes_all_of
 from cachalot._results import Event, Holder, LockState, MemberInfo
@@ -231,7 +231,7 @@ class Client(Locker):
         prefix: bool = False,
         cursor: Optional[str] = None,
         wait: Optional[Duration] = None,
-        cancel: Optional[threading.Event] = None,
+        cancel: Optional[CancelEvent] = None,
     ) -> Iterator[Event]:
         """The events of `key`, or of all keys with that prefix, from now or from the `cursor`
         of get(). It goes on when agents restart, and ends after `wait`."""
@@ -302,7 +302,7 @@ class Client(Locker):
             raise Error("cache=True needs a cachalot.Member; a client cannot cache locks")
         return ClientAttempt(self._driver(), request, watch)
 
-    def _run(self, plan: _queries.Plan[T], cancel: Optional[threading.Event] = None) -> T:
+    def _run(self, plan: _queries.Plan[T], cancel: Optional[CancelEvent] = None) -> T:
         body: Any = None
         while True:
             try:

@@ -65,7 +65,7 @@ class Drain:
             left = self._timeout - self._clock.read()
             # Without the driver's thread, only the work of a leader is left to wait for.
             if driver.end is not None and (left <= 0 or not driver.terms):
-                return self._name(driver.terms.copy())
+                return self._name(set(driver.terms))
             # One at a time, because a look at many locks is slow.
             if not self._is_looking:
                 self._is_looking = True
@@ -84,7 +84,7 @@ class Drain:
 
     def _held(self) -> set[Lease]:
         granted = self._driver.holder.leases.granted()
-        return {lease for lease in granted if lease.is_confirmed} | self._driver.terms.copy()
+        return {lease for lease in granted if lease.is_confirmed} | set(self._driver.terms)
 
     def _name(self, leases: set[Lease]) -> None:
         self._keys = sorted({_losses.key_of(lease) for lease in leases})

@@ -21,8 +21,9 @@ from cachalot._clock import Clock
 from cachalot._connection import (
     FAILURES, Connection, Stream, Untrusted, Wire, as_problem, is_raised_here,
 )
+from cachalot._danger import BoundedWaits, RunningTerms
 from cachalot._errors import Error
-from cachalot._future import Future, is_plain_event
+from cachalot._future import CancelEvent, Future, is_plain_event
 from cachalot._holder import Holder
 from cachalot._lease import Lease
 from cachalot._library import logger
@@ -93,7 +94,8 @@ class Driver:
         # an entry decides whether the caller gets its lock.
         self.acquires: dict[object, Callable[[], None]] = {}
         # The locks under which lead() runs its work, even if they are lost.
-        self.terms: set[Lease] = set()
+        self.terms: RunningTerms = {}
+        self.bounded_waits = BoundedWaits()
         # Set when the thread has ended: the answer to whatever is posted later.
         self.end: Optional[Reply] = None
         self.loan: Optional[_loan.Loan] = None
@@ -104,7 +106,7 @@ class Driver:
         self._dials: dict[Dial, Link] = {}
         self._closings: list[Future] = []
         # With the event that cancels each.
-        self._awaited: dict[Future, Optional[threading.Event]] = {}
+        self._awaited: dict[Future, Optional[CancelEvent]] = {}
         self._look_for_cancels_at = 0.0
         self._outages = Outages(self.holder)
         self._is_running = self._is_asleep = False
@@ -144,7 +146,7 @@ class Driver:
                 raise
 
     def wait(
-        self, future: Future, seconds: float, cancel: Optional[threading.Event] = None
+        self, future: Future, seconds: float, cancel: Optional[CancelEvent] = None
     ) -> Optional[Reply]:
         """The reply of a future, or why it will get none."""
         if seconds and len(self._awaited) >= _futex.CROWD:
@@ -155,7 +157,7 @@ class Driver:
             self._awaited.pop(future, None)
 
     async def wait_async(
-        self, future: Future, seconds: float, cancel: Optional[threading.Event] = None
+        self, future: Future, seconds: float, cancel: Optional[CancelEvent] = None
     ) -> Optional[Reply]:
         try:
             return self._begin_wait(future, cancel) or await future.wait_async(seconds)
@@ -198,7 +200,7 @@ class Driver:
         while self._lifeline:
             os.close(self._lifeline.pop())
 
-    def _begin_wait(self, future: Future, cancel: Optional[threading.Event]) -> Optional[Reply]:
+    def _begin_wait(self, future: Future, cancel: Optional[CancelEvent]) -> Optional[Reply]:
         # First, so that the thread wakes it if it ends after the next line.
         self._awaited[future] = cancel if is_plain_event(cancel) else None
         end = self.end
@@ -272,6 +274,9 @@ class Driver:
         for _ in range(len(self.commands)):
             self.commands.popleft()()
         deadline = holder.flush()
+        if self.terms:
+            look_at = self.bounded_waits.end_in_danger(self.terms, holder.timers.now)
+            deadline = min(deadline, look_at)
         self._outages.look()
         self._wake_cancelled()
         self._follow_links()

@@ -12,6 +12,7 @@ from cachalot import _lead, _queries, _watch
 from cachalot._arguments import Duration, Text, to_value
 from cachalot._call import Acquisition
 from cachalot._errors import Error
+from cachalot._future import CancelEvent
 from cachalot._locker import Locker, takes_the_options_of
 from cachalot._results import LockState
 from cachalot._term import OnOverrun
@@ -52,7 +53,7 @@ class _Reader(Protocol):
     def get(self, key: Text) -> LockState:
         ...
 
-    def _run(self, plan: _queries.Plan[LockState], cancel: Optional[threading.Event]) -> LockState:
+    def _run(self, plan: _queries.Plan[LockState], cancel: Optional[CancelEvent]) -> LockState:
         ...
 
     async def _run_async(self, plan: _queries.Plan[LockState]) -> LockState:
@@ -143,7 +144,7 @@ class Election(_Candidate):
     def leader(self) -> Optional[Leader]:
         return _leader_of(self._client().get(self.key))
 
-    def observe(self, *, cancel: Optional[threading.Event] = None) -> Iterator[Optional[Leader]]:
+    def observe(self, *, cancel: Optional[CancelEvent] = None) -> Iterator[Optional[Leader]]:
         """The present leader, and then each change. Of rapid changes it yields the last."""
         client = self._client()
         state = client.get(self.key)

@@ -6,13 +6,20 @@ import contextlib
 import importlib
 import sys
 import threading
-from typing import Callable, Optional
+from typing import Callable, Optional, Protocol
 
 from cachalot import _unpatched, _watch
 from cachalot._wire import Reply
 
 
-def is_plain_event(cancel: Optional[threading.Event]) -> bool:
+class CancelEvent(Protocol):
+    """A threading.Event or an asyncio.Event."""
+
+    def is_set(self) -> bool:
+        ...
+
+
+def is_plain_event(cancel: Optional[CancelEvent]) -> bool:
     """Whether the driver may poll it. Another kind of event could block the renewals."""
     return type(cancel) is threading.Event
 

@@ -15,7 +15,7 @@ from cachalot._calls import Copy
 from cachalot._chooser import Handler
 from cachalot._driver import FAILED, Driver
 from cachalot._errors import Error, LockLost
-from cachalot._future import Future
+from cachalot._future import CancelEvent, Future
 from cachalot._lease import CLOSING, EXPIRED, RELEASED, Lease, Terms, is_usable
 from cachalot._passing import Detachment
 from cachalot._signal import Signal
@@ -33,7 +33,7 @@ def _body_of(reply: Reply) -> Json:
     return reply.body
 
 
-def result(driver: Driver, future: Future, cancel: Optional[threading.Event] = None) -> Json:
+def result(driver: Driver, future: Future, cancel: Optional[CancelEvent] = None) -> Json:
     while (reply := driver.wait(future, poll_interval_ms(cancel) / 1000, cancel)) is None:
         check_cancel(cancel)
     return _body_of(reply)
@@ -223,8 +223,10 @@ class ClientAttempt(Attempt):
         job = _Job(self._driver, self._watch if self._watch and not _watch.uses_gevent() else None)
 
         def begin(begun: Optional[Begun] = None) -> None:
+            # Unlike lock(), adopt() takes no signal.
+            answer = job.driver.bounded_waits.add(job.granted) if former else job.granted.set
             job.acquisition = Acquisition(
-                holder.leases, claim, terms, wait, job.granted.set, job.on_loss, former, begun
+                holder.leases, claim, terms, wait, answer, job.on_loss, former, begun
             )
 
         self._owner = _Owner(job)
@@ -360,7 +362,7 @@ class ClientGrant(Grant):
 
         def begin(sent: Optional[Copy] = None) -> None:
             job.backstop = job.acquisition = None
-            self._holder.leases.release(lease, future.set, sent=sent)
+            self._holder.leases.release(lease, self._driver.bounded_waits.add(future), sent=sent)
 
         if loan is not None and _borrow(loan):
             with loan:
@@ -418,8 +420,8 @@ class ClientGrant(Grant):
             raise LockLost(self._loss)
 
     def _post(self, command: Callable[[Handler], None]) -> Future:
-        future = Future()
-        self._driver.post(lambda: command(future.set))
+        future, waits = Future(), self._driver.bounded_waits
+        self._driver.post(lambda: command(waits.add(future)))
         return future
 
     def _set_value(self, key: Optional[bytes], value: bytes, stays: bool) -> Future:

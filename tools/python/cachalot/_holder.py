@@ -108,9 +108,8 @@ class _Query(Call):
         self._holder = holder
         self._busy_since = NEVER
         self.waits = query.route == "events"
-        # Of a watch, an observer or connect(), unlike a read that the client's timeout limits.
-        self.is_wait = self.waits or query.patience is not None
-        if query.route == "revoke":
+        self.is_wait = query.is_wait
+        if query.has_effect:
             # A repetition could hit the next holder.
             self.has_effect, self.is_repeatable = True, False
 

@@ -7,7 +7,6 @@ import contextlib
 import contextvars
 import functools
 import sys
-import threading
 from typing import (
     Any, Callable, Concatenate, Iterable, Mapping, Optional, ParamSpec, TypeVar, Union, cast,
 )
@@ -17,6 +16,7 @@ from cachalot import _watch
 from cachalot._arguments import Duration, Text
 from cachalot._call import Acquisition, Attempt, Call, Request
 from cachalot._errors import Error
+from cachalot._future import CancelEvent
 from cachalot._library import logger
 
 P = ParamSpec("P")
@@ -81,7 +81,7 @@ class Locker:
         owner: Optional[Text] = None,
         renew: bool = True,
         raise_on_loss: bool = False,
-        cancel: Optional[threading.Event] = None,
+        cancel: Optional[CancelEvent] = None,
         mode: str = "exclusive",
         permits: int = 0,
         takes: int = 1,

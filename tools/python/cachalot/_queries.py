@@ -8,12 +8,13 @@ from typing import Generator, Optional, TypeVar, Union
 from cachalot import _results
 from cachalot._arguments import Duration, Text, to_bytes, to_key, to_seconds, to_token
 from cachalot._calls import Call, Query
+from cachalot._chooser import Handler
 from cachalot._clock import Clock
 from cachalot._driver import Driver
 from cachalot._future import Future
 from cachalot._results import Event, Holder, LockState, MemberInfo
 from cachalot._timers import NEVER
-from cachalot._wire import CANCELLED, CLOSED, Json, read_bytes, text_field, to_duration
+from cachalot._wire import CLOSED, Json, read_bytes, text_field, to_duration
 
 T = TypeVar("T")
 
@@ -34,7 +35,11 @@ class Asking:
 
     def begin(self) -> None:
         def command() -> None:
-            self._call = self._driver.holder.query(self._query, self.future.set)
+            driver, query = self._driver, self._query
+            answer: Handler = self.future.set
+            if not query.is_wait:
+                answer = driver.bounded_waits.add(self.future, has_effect=query.has_effect)
+            self._call = driver.holder.query(query, answer)
 
         self._driver.post(command)
 
@@ -43,7 +48,8 @@ class Asking:
             if self._call is not None:
                 self._driver.holder.calls.finish(self._call, CLOSED)
 
-        if self.future.reply in (None, CANCELLED):
+        # Also after a danger has ended the wait: a late revocation could hit the next holder.
+        if self.future.reply is None or self.future.reply.status == 0:
             self._driver.post(command)
 
 

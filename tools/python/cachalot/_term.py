@@ -9,6 +9,7 @@ from typing import Callable, Optional
 import cachalot
 from cachalot import _unpatched
 from cachalot._aside import Aside
+from cachalot._danger import danger_at
 from cachalot._future import Future
 from cachalot._grant import ClientGrant
 from cachalot._library import logger
@@ -43,7 +44,7 @@ class Term:
         """Whether the work may start. Until end(), neither a close nor the exit resigns."""
         self._held._entries.clear()
         self._grant.enter_block(None)
-        self.driver.terms.add(self._lease)
+        self.driver.terms[self._lease] = self._find_trouble
         if self.stop.is_set():
             return False
         self._held.lost._listen(self.stop.is_set)
@@ -57,7 +58,7 @@ class Term:
             self.trouble = self._find_trouble()
             self._held._is_released = True
             self._resigned = self._grant.resign()
-            self.driver.terms.discard(self._lease)
+            self.driver.terms.pop(self._lease, None)
             # For threads that the work has left behind.
             self.stop.set()
         return self._resigned
@@ -70,7 +71,7 @@ class Term:
         if self._trouble is None:
             if self._grant.remaining() == 0:
                 self._trouble = f"the leadership has ended ({self._grant.loss_reason()})"
-            elif self._left() <= self._lease.confirmed_for / 3:
+            elif danger_at(self._lease) <= self.driver.clock.read():
                 self._trouble = "the leadership was in danger, because no renewal was confirmed"
         return self._trouble
 
