@@ -8,7 +8,9 @@ from unittest import mock
 
 import cachalot
 from cachalot import _acquisition, _process, _tls
+from cachalot._chooser import Link
 from cachalot._future import Future
+from cachalot._holder import Holder
 from cachalot._wire import Reply
 from tests.released.survey import PATIENCE_S, await_true
 from tests.tools.python.agents import AgentTest, await_waiters, in_background
@@ -100,6 +102,19 @@ class OtherThreadsTest(unittest.TestCase):
             _process._Process().add(life)
             self.assertTrue(has_gone_on.wait(PATIENCE_S))
         self.assertIn("a broken handler", errors.getvalue())
+
+
+class ProblemTest(unittest.TestCase):
+    def test_an_agent_that_is_not_ready_is_given_no_cause_but_its_own(self) -> None:
+        chooser = Holder(["here"], 10, "secret").chooser
+        chooser.active = link = Link(0, 0)
+        link.unready_since = 0
+        # As in a quarantine, during which the cluster has a leader.
+        link.hello = {"ready": False}
+        expected = "the agent at here: it is not ready; see `cachalot status`"
+        self.assertEqual(chooser.problem(), expected)
+        link.hello["text"] = "in quarantine"
+        self.assertEqual(chooser.problem(), "the agent at here: in quarantine")
 
 
 if __name__ == "__main__":

@@ -21,6 +21,8 @@ _UNREADY_INTERVAL = 0.1
 _RECOUNT_INTERVAL = 0.4
 # No lock is valid for longer without its cluster.
 VALIDITY_MAX = 60.0
+# A hello need not say why, as in a quarantine.
+_UNREADY = "it is not ready; see `cachalot status`"
 
 
 def ignore(reply: Reply) -> None:
@@ -146,7 +148,7 @@ class Chooser:
         """Why there is no agent that is ready, if there is none."""
         link, problems = self.active, list(self._problems)
         if link is not None and link.unready_since != NEVER:
-            problems[link.agent] = read_printable(link.hello, "text") or "it has no leader"
+            problems[link.agent] = read_printable(link.hello, "text") or _UNREADY
         elif link is not None and self._silent_at(link) > self._timers.now:
             return ""
         elif link is not None or not any(problems):
