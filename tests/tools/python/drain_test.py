@@ -146,8 +146,36 @@ class DrainTest(AgentTest):
                 draining = in_background(cluster.drain, HOUR)
                 self.assertTrue(all(looks.acquire(timeout=PATIENCE_S) for _ in range(3)))
             self.assertFalse(holder.is_closed)
-            self.assertEqual(cluster.drain(0.05), [])
+            with self.assertLogs("cachalot"):
+                self.assertEqual(cluster.drain(0.05), [])
         self.assertEqual([each.result(PATIENCE_S) for each in (draining, releasing)], [[], None])
+
+    def test_it_names_the_releases_that_it_awaits_and_that_stay_unconfirmed(self):
+        cluster = cachalot.testing.Cluster()
+        held, holder = cluster.lock(self.key, HOUR), cluster._driver().holder
+        with self.assertLogs("cachalot", "WARNING") as logs, silence(cluster):
+            in_background(held.release)
+            await_true("the request", lambda: holder.calls.open)
+            draining = in_background(cluster.drain, HOUR)
+            await_true("the log", lambda: logs.output)
+            cluster._driver().post(lambda: holder.calls.give_up(*holder.calls.open))
+            self.assertEqual(draining.result(PATIENCE_S), [])
+        waits, ends = logs.output
+        self.assertRegex(waits, f"waits for .* release of '{self.key}'")
+        self.assertRegex(ends, f"not confirmed the release of '{self.key}'")
+
+    def test_a_later_close_does_not_wait_for_the_same_releases(self):
+        cluster = cachalot.testing.Cluster()
+        held, driver = cluster.lock(self.key, HOUR), cluster._driver()
+        with silence(cluster):
+            in_background(held.release)
+            await_true("the request", lambda: driver.holder.calls.open)
+            with mock.patch("cachalot._drain.logger") as logger:
+                self.assertEqual(cluster.drain(0.05), [])
+            # The exit waits for the same future.
+            self.assertIsNotNone(driver.close().wait(PATIENCE_S))
+            self.assertTrue(driver.holder.calls.open)
+        self.assertIn(repr(self.key), logger.warning.call_args.args)
 
     def test_the_errors_of_a_close_match_their_former_classes(self):
         with self.other.lock(self.key):

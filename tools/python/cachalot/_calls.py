@@ -67,6 +67,8 @@ class Call:
         # An earlier copy may have had an effect.
         self.is_in_doubt = False
         self.refusal: Optional[Reply] = None
+        # It has ended with a decisive answer.
+        self.is_decided = False
         self.retries = 0
         self.deadline: Optional[Timer] = None
         self.pause: Optional[Timer] = None
@@ -121,7 +123,8 @@ class Calls:
             call.link.ask("withdraw", {"id": call.sent_as}, ignore)
         call.is_in_doubt |= call.has_effect and call.link is not None
         call.link = None
-        if call.is_in_doubt and reply.outcome not in call.decisive:
+        call.is_decided = reply.outcome in call.decisive
+        if call.is_in_doubt and not call.is_decided:
             reply = Reply(reply.status, reply.body | {"effect": "unknown"})
         elif reply.is_unknown:
             reply = Reply(reply.status, reply.body | {"effect": "refused"})

@@ -6,19 +6,23 @@ import contextlib
 import functools
 import sys
 import threading
-from typing import Callable, Iterator, Optional
+from typing import Callable, Iterable, Iterator, Optional
 
 from cachalot import _losses, _unpatched, _watch
+from cachalot._calls import Call
 from cachalot._clock import Clock
 from cachalot._driver import CLOSE_PATIENCE, Driver
 from cachalot._future import Future
 from cachalot._lease import Lease
 from cachalot._library import logger
-from cachalot._wire import OK
+from cachalot._timers import NEVER
+from cachalot._wire import OK, read_text
 
 _LOOK_INTERVAL = 0.02
 # For how long after the timeout the caller waits for the driver's thread.
 _DRIVER_PATIENCE = 1.0
+# A release that it has awaited for so long is logged.
+_RELEASE_PATIENCE = 2.0
 
 
 def _is_in_the_hub() -> bool:
@@ -27,6 +31,10 @@ def _is_in_the_hub() -> bool:
         return False
     gevent = sys.modules["gevent"]
     return gevent.getcurrent() is gevent.get_hub()
+
+
+def _name_keys(calls: Iterable[Call]) -> str:
+    return _losses.name_all(sorted({read_text(call.body, "key") for call in calls}))
 
 
 class Drain:
@@ -41,6 +49,8 @@ class Drain:
         self._closed = Future()
         self._is_looking = False
         self._keys: list[str] = []
+        # The releases that it has seen open, and from when each is to be logged.
+        self._releases: dict[Call, float] = {}
         # Only the caller's own blocks are left, and they cannot end before the call does.
         self._waits_for_caller = False
         driver.is_draining = True
@@ -66,6 +76,7 @@ class Drain:
             # Without the driver's thread, only the work of a leader is left to wait for.
             if driver.end is not None and (left <= 0 or not driver.terms):
                 return self._name(set(driver.terms))
+            self._log_slow_releases()
             # One at a time, because a look at many locks is slow.
             if not self._is_looking:
                 self._is_looking = True
@@ -75,6 +86,18 @@ class Drain:
             yield self._decided, _LOOK_INTERVAL
         if not self._keys:
             yield self._closed, max(0, min(self._timeout - self._clock.read(), CLOSE_PATIENCE))
+
+    def _log_slow_releases(self) -> None:
+        now, slow = self._clock.read(), []
+        for call in self._driver.holder.calls.open.copy():
+            if call.route == "release":
+                if self._releases.setdefault(call, now + _RELEASE_PATIENCE) <= now:
+                    self._releases[call] = NEVER
+                    slow.append(call)
+        if slow:
+            logger.warning(
+                "drain() waits for the cluster to confirm the release of %s", _name_keys(slow)
+            )
 
     def _end_waits(self) -> None:
         self._driver.holder.drain()
@@ -115,6 +138,14 @@ class Drain:
 
     def _report(self) -> list[str]:
         self._on_close()
+        self._driver.given_up = still_open = set(self._driver.holder.calls.open.copy())
+        releases = [*self._releases, *(call for call in still_open if call.route == "release")]
+        if unconfirmed := _name_keys(call for call in releases if not call.is_decided):
+            logger.warning(
+                "drain() has closed the client, but the cluster has not confirmed the release of "
+                "%s; others may have to wait for the end of the lease",
+                unconfirmed,
+            )
         if self._keys:
             logger.warning(
                 "drain() has timed out and closed the client; these locks stay held until their "

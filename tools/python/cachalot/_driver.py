@@ -16,6 +16,7 @@ import weakref
 from typing import Any, Callable, Optional, Union
 
 from cachalot import _futex, _loan, _losses, _process, _unpatched
+from cachalot._calls import Call
 from cachalot._chooser import Link, Peer
 from cachalot._clock import Clock
 from cachalot._connection import (
@@ -90,6 +91,8 @@ class Driver:
         self.signals: set[weakref.ref[Signal]] = set()
         self.losses = _losses.LossLog()
         self.is_draining = False
+        # The calls that were open when a drain returned. A close or the exit does not await them.
+        self.given_up: set[Call] = set()
         # The acquires whose callers have no lock yet, and how a drain refuses each. Whoever pops
         # an entry decides whether the caller gets its lock.
         self.acquires: dict[object, Callable[[], None]] = {}
@@ -282,7 +285,7 @@ class Driver:
         self._follow_links()
         if holder.is_idle and holder.is_closed:
             return
-        while self._closings and not (holder.calls.open or holder.leases.unbound):
+        while self._closings and not self._delays_close():
             self._closings.pop().set(OK)
         if (loan := self._offer_loan()) is not None:
             self._lend(loan, deadline)
@@ -303,6 +306,10 @@ class Driver:
         for link, wire, connection in map(connections.__getitem__, ready):
             if connection.socket.fileno() >= 0 and link in holder.chooser.links:
                 self._serve(link, wire, connection)
+
+    def _delays_close(self) -> bool:
+        holder = self.holder
+        return bool(holder.leases.unbound) or not holder.calls.open.keys() <= self.given_up
 
     def _offer_loan(self) -> Optional[_loan.Loan]:
         """While it keeps locks, the connection is lent only if calls follow each other closely."""
