@@ -32,6 +32,24 @@ sh_test(
 )
 
 sh_test(
+    name = "reload_test",
+    size = "medium",
+    srcs = ["services_test.sh"],
+    args = ["tests.services.reload_test"],
+    data = [
+        "deployments.py",
+        "gunicorn_master.py",
+        "reload_test.py",
+        "stubborn.py",
+        "//tests/released:survey.py",
+        "//tools/docs:python.md",
+        "//tools/examples/service:sources",
+        "//tools/python",
+    ],
+    tags = SECOND_STAGE + ["uninstrumented"],
+)
+
+sh_test(
     name = "judge_test",
     size = "small",
     srcs = ["services_test.sh"],

@@ -22,6 +22,7 @@ PAGES = {
     "cpp.md": "service.cc",
 }
 BUILD_TIMEOUT_S = 900
+GUNICORN_OPTIONS = "--config service.py --workers 2 --threads 8 service:wsgi"
 
 
 def build(*command, folder=None, **variables):
@@ -45,7 +46,7 @@ class Builder:
         return ["env", path, "PYTHONDONTWRITEBYTECODE=1", sys.executable, *(arguments or [source])]
 
     def gunicorn(self, source):
-        options = ["--config", "python:service", "--workers", "2", "--threads", "8", "service:wsgi"]
+        options = GUNICORN_OPTIONS.replace("service.py", str(source)).split()
         return self.python(source, HERE / "gunicorn_master.py", *options)
 
     def uvicorn(self, source):

@@ -6,6 +6,7 @@ import logging
 import os
 import re
 import signal
+import sys
 import threading
 import urllib.request
 from http import HTTPStatus
@@ -59,7 +60,7 @@ def exit_on_failure() -> Iterator[None]:
         os._exit(3)  # With this code, gunicorn stops instead of starting another worker.
 
 
-# For gunicorn, which also reads `bind` and the two hooks from this module.
+# For gunicorn. Its master reads `bind` and the two hooks from a separate copy of this module.
 bind = os.environ.get("LISTEN", "127.0.0.1:8080")
 
 
@@ -82,9 +83,11 @@ def schedule(held: cachalot.Lock, stop: threading.Event) -> None:
 
 
 def post_worker_init(worker: Any) -> None:
+    service = sys.modules["service"]  # The worker's copy, whose client serves the requests.
+
     def lead() -> None:
         with exit_on_failure():
-            election.lead(schedule)
+            service.election.lead(service.schedule)
 
     threading.Thread(target=lead, daemon=True).start()
     for number in signal.SIGINT, signal.SIGQUIT:  # Let requests finish, as at SIGTERM.
@@ -92,8 +95,8 @@ def post_worker_init(worker: Any) -> None:
 
 
 def worker_exit(server: Any, worker: Any) -> None:
-    if worker.pid == os.getpid():  # The master calls this too, for a worker that has vanished.
-        cluster.drain(25)
+    if service := sys.modules.get("service"):  # Absent in the master, which calls this too.
+        service.cluster.drain(25)
 
 
 # For uvicorn.
