@@ -593,6 +593,9 @@ class Asyncio(ClientTest):
                     await_true("the ticket", lambda: self.has_ticket(held))
                 task.cancel()
                 await asyncio.wait([task])
+                # On a loaded machine, the answer can arrive before the task first waits.
+                if not task.cancelled():
+                    await (await cluster.adopt(task.result())).release_async()
             await (await cluster.lock(self.key, wait=5)).release_async()
 
         self.run_async(body)
