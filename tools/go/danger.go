@@ -7,9 +7,9 @@ import (
 	"example.com/cachalot/internal/wire"
 )
 
-// danger ends the waits of calls that take no context, from the moment that a
-// leadership is in danger until its work has returned. Otherwise a work that
-// obeys its context could overrun in a deferred Release.
+// danger ends the waits of calls that take no context, while a leadership is
+// in danger. Otherwise a work that obeys its context could overrun in a deferred
+// Release. A renewal, an overrun or the return of the work ends the danger.
 type danger struct {
 	terms  int                           // those in danger; under the driver's mutex
 	signal atomic.Pointer[chan struct{}] // closed while there are any

@@ -80,14 +80,24 @@ func (t *term) observe() termStatus {
 	case left <= confirmation/3:
 		t.trouble = "was in danger"
 	}
-	if left <= confirmation/3 && t.lock.reason != ErrReleased && !t.isInDanger && !isClosed(t.returned) {
-		t.isInDanger = true
-		d.danger.enter()
-	}
+	margin := holder.Min(confirmation/10, overrunMarginMax)
+	t.setInDanger(margin < left && left <= confirmation/3 && t.lock.reason != ErrReleased && !isClosed(t.returned))
 	return termStatus{
 		trouble: t.trouble, isReleased: t.lock.reason == ErrReleased,
-		untilDanger: left - confirmation/3, untilEnd: left, margin: holder.Min(confirmation/10, overrunMarginMax),
+		untilDanger: left - confirmation/3, untilEnd: left, margin: margin,
 	}
+}
+
+// setInDanger needs the driver's mutex.
+func (t *term) setInDanger(isInDanger bool) {
+	danger := &t.lock.coordinator.driver.danger
+	switch {
+	case isInDanger && !t.isInDanger:
+		danger.enter()
+	case !isInDanger && t.isInDanger:
+		danger.leave()
+	}
+	t.isInDanger = isInDanger
 }
 
 // watch is the watchdog. It ends the context in time, and then the process if the work overruns.
@@ -143,11 +153,7 @@ func (t *term) resign() {
 	close(t.returned)
 	t.cancel()
 	c := t.lock.coordinator
-	c.driver.do(func() {
-		if t.isInDanger {
-			c.driver.danger.leave()
-		}
-	})
+	c.driver.do(func() { t.setInDanger(false) })
 	if _, err := t.lock.release(""); err != nil && err.Unknown {
 		c.driver.log.printf("%v", err.of("resign", t.lock.key))
 	}

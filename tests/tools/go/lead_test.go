@@ -314,6 +314,18 @@ func TestLeadAcceptsTheContextOfALock(t *testing.T) {
 	must(t, outer.Release())
 }
 
+func TestCallsWaitAgainAfterAnOverrun(t *testing.T) {
+	t.Parallel()
+	d := newDouble(t)
+	c := lead(t, d.Coordinator, time.Second)
+	receive(t, c.terms)
+	must(t, d.Revoke(bounded(t), bossKey, 0, "enough"))
+	receive(t, c.overruns)
+	for range [20]int{} {
+		must(t, acquire(t, d.Coordinator, "request", time.Minute, nil).Release())
+	}
+}
+
 func TestInDangerNoCallWithoutAContextWaits(t *testing.T) {
 	t.Parallel()
 	for _, cause := range []string{"outage", "shutdown", "revocation"} {

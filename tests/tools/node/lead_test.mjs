@@ -185,6 +185,16 @@ check("a failed client stops the work, and ends lead with its error", async ({ a
   assert.equal((await log.matching(/^lost the lock "election\/failed".*no room/)).length, 1);
 });
 
+check("calls wait again after an overrun", async ({ a, b }) => {
+  const shutdown = new AbortController();
+  await a.lead("stuck", { ttlMs: 2000, signal: shutdown.signal, onOverrun: () => shutdown.abort() },
+    async () => {
+      await b.revoke("election/stuck", "enough");
+      await aborted(shutdown.signal);
+      await a.withLock("request", {}, (lock) => lock.setValue("confirmed"));
+    });
+});
+
 for (const cause of ["an outage", "a shutdown", "a revocation"]) {
   check(`in danger after ${cause}, no call without a signal waits`, async ({ b }) => {
     const [link, shutdown] = [relay(), new AbortController()];

@@ -37,7 +37,7 @@ export class Session {
   private readonly waits = new Map<() => void, GiveUp | void>();
   /** The application's releases that the core still tries, or that failed during a drain. */
   private readonly releases = new Map<Call, Release>();
-  /** The leaderships that are in danger, until their work has returned. */
+  /** The leaderships that are in danger, until a renewal, an overrun or the end of the work. */
   private readonly endangered = new Set<Lease>();
   /** Each ends the wait for a call that takes no signal. */
   private readonly interrupts = new Set<() => void>();

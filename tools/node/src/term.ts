@@ -75,10 +75,10 @@ export class Term {
     const { lease, reaction, session } = this;
     clearTimeout(this.timer);
     const now = session.now();
-    if (!this.isInDanger && now >= this.dangerAt) {
-      this.isInDanger = true;
-      session.beginDanger(lease);
-    }
+    const wasInDanger = this.isInDanger;
+    this.isInDanger = this.dangerAt <= now && now < lease.stopAt;
+    if (!this.isInDanger) session.endDanger(lease);
+    else if (!wasInDanger) session.beginDanger(lease);
     if (now < lease.stopAt) {
       this.live.update();
       const dueAt = this.isInDanger ? lease.stopAt : this.dangerAt;

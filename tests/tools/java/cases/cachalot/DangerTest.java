@@ -22,7 +22,7 @@ import org.junit.jupiter.api.function.Executable;
 /** The calls of a leader's work do not keep it from returning in an outage. */
 final class DangerTest {
   private static final Duration LONG = Duration.ofMinutes(5);
-  private static final Duration SHORT = Duration.ofSeconds(3);
+  private static final Duration SHORT = Duration.ofSeconds(8);
   private static final LockOptions LASTING = LockOptions.defaults().lease(LONG);
 
   private final Log log = new Log();
@@ -49,6 +49,7 @@ final class DangerTest {
   }));
   private final Client other = Client.builder().owner("other").connect(List.of(agent));
   private final CompletableFuture<Void> workEnd = new CompletableFuture<>();
+  private final CompletableFuture<Void> overrun = new CompletableFuture<>();
   private Task<Void> leader;
 
   @AfterEach
@@ -66,7 +67,7 @@ final class DangerTest {
       client.election("e").lead((lock, stop) -> {
         started.complete(stop);
         workEnd.get();
-      }, LockOptions.defaults().lease(lease), () -> {});
+      }, LockOptions.defaults().lease(lease), () -> overrun.complete(null));
       return null;
     });
     return started.get();
@@ -114,6 +115,14 @@ final class DangerTest {
     workEnd.complete(null);
     leader.result();
     client.acquire("open").release();
+  }
+
+  @Test
+  void callsWaitAgainAfterAnOverrun() throws Exception {
+    lead(Duration.ofSeconds(2));
+    other.revoke("election/e", "enough");
+    overrun.get(15, TimeUnit.SECONDS);
+    client.acquire("request", LASTING).release();
   }
 
   @Test

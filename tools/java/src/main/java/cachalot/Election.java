@@ -54,7 +54,7 @@ public final class Election {
    * within {@link StopToken#interruptibly}, which its acquires need. This also returns when the
    * work has returned without being asked to.
    *
-   * <p>From when the leadership is in danger until the work has returned, the client's releases,
+   * <p>While the leadership is in danger, the client's releases,
    * hand-overs, writes and reads do not wait for the cluster, and end as at its timeout.
    *
    * <p><b>If the work still runs when the lock's validity is about to end, this halts the JVM</b>

@@ -25,7 +25,7 @@ final class Watchdog {
   private final Thread thread = Threads.create("cachalot-watchdog", this::watch);
   private final Thread reporter;
   private volatile boolean isCancelled;
-  private boolean isInDanger;
+  private volatile boolean isInDanger;
 
   Watchdog(HeldLock lock, StopToken stop, Runnable onOverrun) {
     this.lock = lock;
@@ -47,18 +47,19 @@ final class Watchdog {
   }
 
   synchronized void cancel() {
-    if (isInDanger && !isCancelled) {
-      lock.client.loop.endDanger();
-    }
     isCancelled = true;
+    setInDanger(false);
     LockSupport.unpark(thread);
   }
 
-  /** The danger lasts until the work returns, even if a renewal succeeds. */
-  private synchronized void beginDanger() {
-    if (!isInDanger && !isCancelled) {
+  /** A renewal, an overrun or the return of the work ends the danger. */
+  private synchronized void setInDanger(boolean isNear) {
+    if (isNear && !isInDanger && !isCancelled) {
       isInDanger = true;
       lock.client.loop.beginDanger();
+    } else if (!isNear && isInDanger) {
+      isInDanger = false;
+      lock.client.loop.endDanger();
     }
   }
 
@@ -67,9 +68,7 @@ final class Watchdog {
       long now = Clock.SYSTEM.now();
       // A revocation or a loss does not change the last confirmation.
       Promise promise = lock.lease.promise();
-      if (stop.isRequested() && now >= promise.dangerAt()) {
-        beginDanger();
-      }
+      setInDanger(stop.isRequested() && promise.dangerAt() <= now && now < promise.stopAt());
       if (now >= promise.stopAt() && !isCancelled) {
         overrun(Math.min((promise.deadline() - promise.stopAt()) / 4, LOG_TIMEOUT_MAX));
         return;

@@ -44,7 +44,7 @@ public final class Loop implements Host {
   public final Helpers helpers = new Helpers();
   final Selector selector;
   final OpenCalls calls = new OpenCalls();
-  /** The terms whose leadership is in danger, and whose work has not returned. */
+  /** The terms whose leadership is in danger. */
   private final AtomicInteger dangers = new AtomicInteger();
 
   private final List<Connection.Dialer> agents;
