@@ -25,7 +25,7 @@ constexpr absl::Duration kQuietWait = absl::Seconds(2);
 }  // namespace
 
 Answer CommandLock::Acquire(AcquireRequest request) {
-  const bool waits = request.wait > absl::ZeroDuration();
+  const absl::Duration wait = request.wait;
   const WaitDeadline wait_end = WaitDeadline::After(request.wait);
   auto session = OpenSession(options_,
                              {.role = role_,
@@ -35,7 +35,8 @@ Answer CommandLock::Acquire(AcquireRequest request) {
                              this, options_.timeout + request.wait);
   if (!session.ok()) return NoAnswer(session.status());
   session_ = *std::move(session);
-  if (waits) request.wait = std::max(wait_end.left(), absl::Milliseconds(1));
+  if (wait > absl::ZeroDuration())
+    request.wait = std::max(wait_end.left(), absl::Milliseconds(1));
   // No agent promises more, and others should not wait longer for a job that
   // has died with its machine.
   if (role_ == HolderRole::kJob && request.ttl <= limits::TtlMax()) {
@@ -44,7 +45,7 @@ Answer CommandLock::Acquire(AcquireRequest request) {
   key_ = request.key;
   last_request_ = last_request_.Next();
   session_->holder().Submit(Now(), last_request_, std::move(request));
-  Answer answer = AwaitGrant(waits);
+  Answer answer = AwaitGrant(wait);
   if (answer.outcome != Outcome::kOk) {
     CleanUp(Interrupted() && role_ == HolderRole::kJob
                 ? kInterruptedCleanUpTimeout
@@ -58,9 +59,13 @@ Answer CommandLock::Acquire(AcquireRequest request) {
   return answer;
 }
 
-Answer CommandLock::AwaitGrant(bool waits) {
+Answer CommandLock::AwaitGrant(absl::Duration wait) {
+  const bool waits = wait > absl::ZeroDuration();
   const AgentChooser& chooser = session_->holder().chooser();
-  const WaitDeadline quiet = WaitDeadline::After(kQuietWait);
+  // A short wait may last until the cluster's answer, but it is over by then.
+  const WaitDeadline quiet = waits && wait < kQuietWait
+                                 ? WaitDeadline::Never()
+                                 : WaitDeadline::After(kQuietWait);
   WaitDeadline patience = WaitDeadline::Never();
   bool is_told = false;
   const auto give_up = [this](Answer answer) {

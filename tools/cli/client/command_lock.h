@@ -58,7 +58,7 @@ class CommandLock : public WatchedLock, private HolderSession::Listener {
  private:
   void OnAnswer(RequestId request, Answer&& answer) override;
   void OnNotice(const LeaseNotice& notice) override { condition_.Note(notice); }
-  Answer AwaitGrant(bool waits);
+  Answer AwaitGrant(absl::Duration wait);
   // Lets the holder withdraw and release what it has to.
   void CleanUp(absl::Duration timeout);
   FastInstant Now() { return session_->ReadClock().fast; }
