@@ -155,6 +155,7 @@ TEST_F(EmbedderTest, NoRenewalReachesPastMaxHold) {
 TEST_F(EmbedderTest, EachRenewalBeforeMaxHoldIsAWholeLease) {
   for (int seconds = 13; seconds <= 25; ++seconds) {
     Start({});
+    now_ = {};
     Hold(absl::Seconds(seconds));
     for (PassToDeadline(); !submitted().empty(); PassToDeadline()) {
       ASSERT_EQ(std::get<RenewRequest>(submitted()[0].body).ttl, kTtl);
