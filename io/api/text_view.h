@@ -17,22 +17,24 @@ class TextView : public absl::string_view {
   constexpr TextView() = default;
   constexpr TextView(const char* text, size_t size)
       : absl::string_view(text, size) {}
-  template <typename Text, typename = std::enable_if_t<
-                               std::is_convertible_v<Text, absl::string_view> ||
-                               std::is_convertible_v<Text, std::string_view>>>
+  template <typename Text>
+  requires std::is_convertible_v<Text, absl::string_view>
   // NOLINTNEXTLINE(*-forwarding-reference-overload): it also copies correctly
   constexpr TextView(Text&& text)
-      : absl::string_view(Borrow(std::forward<Text>(text))) {}
+      : absl::string_view(Convert(std::forward<Text>(text))) {}
+  template <typename Text>
+  requires(
+      std::is_convertible_v<const Text&, std::string_view> &&
+      !std::is_convertible_v<
+          const Text&, absl::string_view>) constexpr TextView(const Text& text)
+      : TextView(FromStandard(text)) {}
 
  private:
-  template <typename Text>
-  static constexpr absl::string_view Borrow(Text&& text) {
-    if constexpr (std::is_convertible_v<Text, absl::string_view>) {
-      return std::forward<Text>(text);
-    } else {
-      const std::string_view view = std::forward<Text>(text);
-      return {view.data(), view.size()};
-    }
+  static constexpr absl::string_view Convert(absl::string_view text) {
+    return text;
+  }
+  static constexpr absl::string_view FromStandard(std::string_view text) {
+    return {text.data(), text.size()};
   }
 };
 
