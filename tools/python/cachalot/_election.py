@@ -81,7 +81,7 @@ class _Candidate:
         ttl: Optional[Duration],
         on_overrun: Optional[OnOverrun],
     ) -> _lead.Candidacy:
-        if not isinstance(self._cluster, cachalot.Client):
+        if not isinstance(self._cluster, _lead.Drainable):
             raise Error("a Member cannot lead(); use the election of cachalot.connect()")
         ttl = self._ttl if ttl is None else ttl
         return _lead.Candidacy(self._cluster, self.key, self._label, ttl, shutdown, on_overrun)

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import threading
-from typing import TYPE_CHECKING, Any, Callable, Optional
+from typing import TYPE_CHECKING, Any, Callable, Optional, Protocol, runtime_checkable
 
 import cachalot
-from cachalot._arguments import Duration
-from cachalot._call import check_callback
+from cachalot._arguments import Duration, Text
+from cachalot._call import Acquisition, check_callback
 from cachalot._driver import CLOSE_PATIENCE
 from cachalot._errors import Cancelled, Closed, Error, NotGrantedInTime, OutcomeUnknown, Unavailable
 from cachalot._library import logger
@@ -23,12 +23,25 @@ Work = Callable[["cachalot.Lock", threading.Event], object]
 RETRY_PAUSE = 0.5
 
 
+@runtime_checkable
+class Drainable(Protocol):
+    """What lead() needs of a Client. A Member lacks it."""
+
+    _is_closed: bool
+    _is_draining: bool
+
+    @property
+    def lock(self) -> Callable[..., cachalot.Lock]: ...
+
+    def lock_async(self, key: Text, ttl: Duration = 30, **options: Any) -> Acquisition: ...
+
+
 class Candidacy:
     """The decisions of one call of lead(), which threads and tasks share."""
 
     def __init__(
         self,
-        client: cachalot.Client,
+        client: Drainable,
         key: str,
         label: str,
         ttl: Duration,
