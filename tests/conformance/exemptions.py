@@ -99,8 +99,9 @@ def features_of(client):
 
 
 def read_column(name):
-    """The cells of a client in the table of the manual, by the labels of their rows."""
-    lines = pathlib.Path(MANUAL).read_text().splitlines()
-    head, _, *rows = [re.split(r" *\| *", line) for line in lines if line.startswith("|")]
+    """The cells of a client in the first table of the page, by the labels of their rows."""
+    text = pathlib.Path(MANUAL).read_text()
+    table = next(part for part in text.split("\n\n") if part.startswith("|"))
+    head, _, *rows = [re.split(r" *\| *", line) for line in table.splitlines()]
     place = [re.sub(r"\[|\].*", "", cell) for cell in head].index(name)
     return {row[1]: row[place] for row in rows}

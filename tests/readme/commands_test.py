@@ -28,6 +28,9 @@ ELSEWHERE = {
     "go": "//tests/tools/go:go_test",
 }
 
+# //tests/services starts these two servers with the Python service.
+SERVERS = blocks.find("python", "gunicorn --config")
+
 # The programs that stand_in.sh replaces, why, and what it does instead.
 STAND_INS = {
     "apt": "It changes the system. The stand-in installs the package's configuration.",
@@ -58,7 +61,7 @@ NOT_RUN = [
 
 SOURCE = PREFIX / "src/cachalot"
 NAMES = ["lock1", "lock2", "lock3"]
-USED = set()
+USED = {SERVERS}
 
 
 def block(page, words):
