@@ -54,7 +54,9 @@ void OverrunWatchdog::Watch() {
       React(left);
       break;
     }
-    SetEndangered(left <= validity / 3);
+    // A revoked lock runs out although the cluster answers.
+    SetEndangered(left <= validity / 3 &&
+                  grant_->loss_reason() == LossReason::kNone);
     if (left <= validity / 4) stop_.request_stop();
     sleep = std::min({left - margin, validity / 50, kWatchdogSleepMax});
   } while (has_ended_.wait_for(absl::ToChronoNanoseconds(sleep)) ==

@@ -81,7 +81,8 @@ func (t *term) observe() termStatus {
 		t.trouble = "was in danger"
 	}
 	margin := holder.Min(confirmation/10, overrunMarginMax)
-	t.setInDanger(margin < left && left <= confirmation/3 && t.lock.reason != ErrReleased && !isClosed(t.returned))
+	// A revoked lock runs out although the cluster answers, so calls wait as usual.
+	t.setInDanger(margin < left && left <= confirmation/3 && t.lock.reason == nil && !isClosed(t.returned))
 	return termStatus{
 		trouble: t.trouble, isReleased: t.lock.reason == ErrReleased,
 		untilDanger: left - confirmation/3, untilEnd: left, margin: margin,

@@ -198,6 +198,25 @@ TEST_P(LeadTest, InAnOutageTheCallsOfTheWorkDoNotCauseAnOverrun) {
   EXPECT_EQ(election.Lead(work, shutdown.get_token()), absl::OkStatus());
 }
 
+TEST_P(LeadTest, CallsWaitWhileARevokedLeadershipRunsOut) {
+  const OwnedCoordinator process = StartProcess();
+  std::stop_source shutdown;
+  absl::Notification overruns;
+  Election election(
+      process.get(), "scheduler",
+      {.ttl = 2 * kTtl, .on_overrun = [&] { overruns.Notify(); }});
+  const auto work = [&](const HeldLock&, const std::stop_token&) {
+    shutdown.request_stop();
+    HeldLock lock = process->Lock("request", LongTtl()).value();
+    absl::Status status = ann_->ForceRelease(kKey, "a test").status();
+    while (status.ok() &&
+           !overruns.WaitForNotificationWithTimeout(absl::Milliseconds(20)))
+      status = lock.SetValue("confirmed");
+    EXPECT_EQ(status, absl::OkStatus());
+  };
+  EXPECT_EQ(election.Lead(work, shutdown.get_token()), absl::OkStatus());
+}
+
 INSTANTIATE_TEST_SUITE_P(MemberAndClient, LeadTest, testing::Bool());
 
 }  // namespace

@@ -314,21 +314,36 @@ func TestLeadAcceptsTheContextOfALock(t *testing.T) {
 	must(t, outer.Release())
 }
 
-func TestCallsWaitAgainAfterAnOverrun(t *testing.T) {
+func TestCallsWaitAfterARevocationAndAfterAnOverrun(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t)
-	c := lead(t, d.Coordinator, time.Second)
-	receive(t, c.terms)
-	must(t, d.Revoke(bounded(t), bossKey, 0, "enough"))
-	receive(t, c.overruns)
-	for range [20]int{} {
-		must(t, acquire(t, d.Coordinator, "request", time.Minute, nil).Release())
+	for _, cause := range []string{"revocation", "overrun"} {
+		cluster := startCluster(t, 1)
+		a := cluster.agents[0]
+		client := coordinator(t, &cachalot.Config{Timeout: time.Hour, Logf: (&journal{}).logf}, a.socket)
+		clock := takeClock(client)
+		c := lead(t, client, 30*time.Second)
+		work := receive(t, c.terms)
+		left := work.lock.Remaining()
+		if cause == "revocation" {
+			must(t, cluster.local(t, 0).Revoke(bounded(t), bossKey, 0, "enough"))
+			receive(t, work.ctx.Done())
+			clock.advance(left - 9*time.Second)
+			expectError(t, work.ctx.Err(), context.Canceled)
+		} else {
+			resume := a.pause(t)
+			clock.advance(left - 9*time.Second)
+			receive(t, work.ctx.Done())
+			clock.advance(time.Minute)
+			receive(t, c.overruns)
+			resume()
+		}
+		must(t, acquire(t, client, "request", time.Minute, nil).Release())
 	}
 }
 
 func TestInDangerNoCallWithoutAContextWaits(t *testing.T) {
 	t.Parallel()
-	for _, cause := range []string{"outage", "shutdown", "revocation"} {
+	for _, cause := range []string{"outage", "shutdown"} {
 		cause := cause
 		t.Run(cause, func(t *testing.T) {
 			t.Parallel()
@@ -341,12 +356,8 @@ func TestInDangerNoCallWithoutAContextWaits(t *testing.T) {
 			take := func(key string) *cachalot.HeldLock { return acquire(t, client, key, time.Hour, nil) }
 			open, late, handed, detached := take("open"), take("late"), take("handed"), take("detached")
 			must(t, client.Lock("by key", time.Hour))
-			switch cause {
-			case "shutdown":
+			if cause == "shutdown" {
 				c.cancel()
-			case "revocation":
-				must(t, other.Revoke(bounded(t), bossKey, 0, "enough"))
-				receive(t, work.ctx.Done())
 			}
 			must(t, take("before the danger").Release())
 

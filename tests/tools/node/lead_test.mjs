@@ -185,17 +185,19 @@ check("a failed client stops the work, and ends lead with its error", async ({ a
   assert.equal((await log.matching(/^lost the lock "election\/failed".*no room/)).length, 1);
 });
 
-check("calls wait again after an overrun", async ({ a, b }) => {
+check("calls wait as usual while a revoked leadership runs out", async ({ a, b }) => {
   const shutdown = new AbortController();
-  await a.lead("stuck", { ttlMs: 2000, signal: shutdown.signal, onOverrun: () => shutdown.abort() },
+  await a.lead("stuck", { ttlMs: 4000, signal: shutdown.signal, onOverrun: () => shutdown.abort() },
     async () => {
       await b.revoke("election/stuck", "enough");
-      await aborted(shutdown.signal);
-      await a.withLock("request", {}, (lock) => lock.setValue("confirmed"));
+      while (!shutdown.signal.aborted) {
+        await a.withLock("request", {}, (lock) => lock.setValue("confirmed"));
+        await delay(20);
+      }
     });
 });
 
-for (const cause of ["an outage", "a shutdown", "a revocation"]) {
+for (const cause of ["an outage", "a shutdown"]) {
   check(`in danger after ${cause}, no call without a signal waits`, async ({ b }) => {
     const [link, shutdown] = [relay(), new AbortController()];
     await link.listen();
@@ -209,7 +211,6 @@ for (const cause of ["an outage", "a shutdown", "a revocation"]) {
     await client.lead(cause, options, async (leadership, stop) => {
       if (terms++ > 0) return;
       if (cause === "a shutdown") shutdown.abort();
-      if (cause === "a revocation") await b.revoke(`election/${cause}`, "enough");
       if (cause !== "an outage") await aborted(stop);
       await kept.setValue("before the danger");
       link.pause();

@@ -227,6 +227,13 @@ class InDanger(unittest.TestCase):
             self.leave(seconds)
             self.check_that_a_write_waits(inner)
 
+    def test_calls_wait_while_a_revoked_leadership_runs_out(self):
+        inner = self.lock("inner")
+        self.cluster.revoke(KEY, "enough")
+        self.assertTrue(self.work.was_stopped())
+        self.leave(HOUR / 4)
+        self.check_that_a_write_waits(inner)
+
     def test_the_rule_ends_with_the_work(self):
         inner = self.lock("inner")
         self.shutdown.set()

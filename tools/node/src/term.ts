@@ -76,12 +76,13 @@ export class Term {
     clearTimeout(this.timer);
     const now = session.now();
     const wasInDanger = this.isInDanger;
-    this.isInDanger = this.dangerAt <= now && now < lease.stopAt;
+    // A revoked lock runs out although the cluster answers, so calls wait as usual.
+    this.isInDanger = !lease.isLost && this.dangerAt <= now && now < lease.stopAt;
     if (!this.isInDanger) session.endDanger(lease);
     else if (!wasInDanger) session.beginDanger(lease);
     if (now < lease.stopAt) {
       this.live.update();
-      const dueAt = this.isInDanger ? lease.stopAt : this.dangerAt;
+      const dueAt = this.dangerAt <= now ? lease.stopAt : this.dangerAt;
       this.timer = setTimeout(() => this.review(), Math.min(dueAt - now, SLEEP_MAX_MS));
       return;
     }

@@ -43,7 +43,8 @@ class BoundedWaits:
         for lease, tell in terms.copy().items() if self._open else ():
             if now < danger_at(lease):
                 look_at = min(look_at, danger_at(lease))
-            elif now < lease.valid_until:
+            # A revoked lock runs out although the cluster answers, so calls wait as usual.
+            elif now < lease.valid_until and lease.is_kept:
                 # First, or lead() could take the work's error for a failure of its own.
                 tell()
                 self._end(_losses.key_of(lease))

@@ -62,12 +62,16 @@ final class DangerTest {
 
   /** Starts a term whose work runs until {@code workEnd}. */
   private StopToken lead(Duration lease) throws Exception {
+    return lead(LockOptions.defaults().lease(lease));
+  }
+
+  private StopToken lead(LockOptions options) throws Exception {
     CompletableFuture<StopToken> started = new CompletableFuture<>();
     leader = Task.start(() -> {
       client.election("e").lead((lock, stop) -> {
         started.complete(stop);
         workEnd.get();
-      }, LockOptions.defaults().lease(lease), () -> overrun.complete(null));
+      }, options, () -> overrun.complete(null));
       return null;
     });
     return started.get();
@@ -118,11 +122,23 @@ final class DangerTest {
   }
 
   @Test
-  void callsWaitAgainAfterAnOverrun() throws Exception {
-    lead(Duration.ofSeconds(2));
+  void callsWaitWhileARevokedLeadershipRunsOut() throws Exception {
+    lead(Duration.ofSeconds(4));
     other.revoke("election/e", "enough");
-    overrun.get(15, TimeUnit.SECONDS);
-    client.acquire("request", LASTING).release();
+    releaseLocksUntilTheOverrun();
+  }
+
+  @Test
+  void callsWaitWhileALeadershipReachesItsMaximumHold() throws Exception {
+    lead(LASTING.holdAtMost(Duration.ofSeconds(3)));
+    releaseLocksUntilTheOverrun();
+  }
+
+  private void releaseLocksUntilTheOverrun() throws Exception {
+    while (!overrun.isDone()) {
+      client.acquire("request", LASTING).release();
+      Thread.sleep(20);
+    }
   }
 
   @Test

@@ -260,6 +260,10 @@ public final class HeldLock implements AutoCloseable {
     }
   }
 
+  boolean isLostIgnoringClose() {
+    return stopAtLoss.cause() != null;
+  }
+
   /** Why the lock is lost, or null. */
   Reply loss() {
     return loss;

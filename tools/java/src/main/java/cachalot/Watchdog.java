@@ -1,6 +1,7 @@
 package cachalot;
 
 import cachalot.core.Promise;
+import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Clock;
 import cachalot.io.Threads;
@@ -25,7 +26,7 @@ final class Watchdog {
   private final Thread thread = Threads.create("cachalot-watchdog", this::watch);
   private final Thread reporter;
   private volatile boolean isCancelled;
-  private volatile boolean isInDanger;
+  private boolean isInDanger;
 
   Watchdog(HeldLock lock, StopToken stop, Runnable onOverrun) {
     this.lock = lock;
@@ -68,12 +69,16 @@ final class Watchdog {
       long now = Clock.SYSTEM.now();
       // A revocation or a loss does not change the last confirmation.
       Promise promise = lock.lease.promise();
-      setInDanger(stop.isRequested() && promise.dangerAt() <= now && now < promise.stopAt());
+      // A lock that is revoked or at its maximum hold runs out although the cluster answers.
+      boolean awaitsRenewal =
+          lock.lease.whyExpired() == Reply.EXPIRED && !lock.isLostIgnoringClose();
+      boolean isNear = stop.isRequested() && promise.dangerAt() <= now;
+      setInDanger(awaitsRenewal && isNear && now < promise.stopAt());
       if (now >= promise.stopAt() && !isCancelled) {
         overrun(Math.min((promise.deadline() - promise.stopAt()) / 4, LOG_TIMEOUT_MAX));
         return;
       }
-      long next = isInDanger ? promise.stopAt() : promise.dangerAt();
+      long next = isNear ? promise.stopAt() : promise.dangerAt();
       // Code in a container of applications may interrupt any thread.
       Thread.interrupted();
       LockSupport.parkNanos(Math.min(next - now, LONGEST_SLEEP));
