@@ -173,12 +173,11 @@ void LockService::Renew(const HeldClaim& claim, absl::Duration ttl,
           .what = GrantRequest{claim.key, grant->token(), "",
                                GrantRequest::Renew{{.ttl = ttl}}}},
          {[grant, done = std::move(done)](Answer&& answer) mutable {
-            if (answer.outcome == Outcome::kOk) {
-              grant->ExtendLease(answer.lease_end);
-            }
-            done(std::move(answer));
-          },
-          /*is_read=*/false, grant});
+           if (answer.outcome == Outcome::kOk) {
+             grant->ExtendLease(answer.lease_end);
+           }
+           done(std::move(answer));
+         }});
 }
 
 void LockService::Release(const HeldClaim& claim, AnswerCallback done,
@@ -194,7 +193,7 @@ void LockService::Release(const HeldClaim& claim, AnswerCallback done,
   }
   Submit({.id = NewRequest().value(),
           .what = GrantRequest{claim.key, grant->token(), "", std::move(how)}},
-         {.done = std::move(done), .grant = grant});
+         {.done = std::move(done), .released = grant});
 }
 
 void LockService::GiveBack(const Grant& grant) {
@@ -213,7 +212,7 @@ void LockService::SetValue(const HeldClaim& claim, std::string value,
   Submit({.id = NewRequest().value(),
           .what = GrantRequest{claim.key, *token, "",
                                GrantRequest::Write{std::move(value), stays}}},
-         {.done = std::move(done), .grant = grant});
+         {std::move(done)});
 }
 
 void LockService::Ask(Request&& body, AnswerCallback done) {
@@ -233,7 +232,7 @@ void LockService::Watch(RequestId request, WatchRequest body,
                         AnswerCallback done) {
   if (is_ending()) return done(Ending());
   Submit({.id = request.value(), .what = std::move(body)},
-         {std::move(done), /*is_read=*/true});
+         {.done = std::move(done), .is_read = true, .is_watch = true});
 }
 
 void LockService::Submit(ClientRequest&& request, Question&& question) {
@@ -254,9 +253,9 @@ void LockService::CountEndangeredLeader(int change) {
 
 void LockService::StopWaitingFor(RequestId request) {
   Question* const question = questions_.Find(request);
-  if (question == nullptr || question->grant == nullptr) return;
+  if (question == nullptr || question->is_watch) return;
   std::exchange(question->done, [](const Answer&) {})(
-      {.outcome = Outcome::kUnknown,
+      {.outcome = question->is_read ? Outcome::kUnavailable : Outcome::kUnknown,
        .text = "a leadership of this process is in danger, so the call does "
                "not wait for the cluster"});
 }
@@ -451,13 +450,11 @@ void LockService::ReportIfUnconfirmed(const Question& question,
                                       const Answer& answer) {
   const bool has_failed = answer.outcome == Outcome::kUnknown ||
                           answer.outcome == Outcome::kUnavailable;
-  if (!has_failed || question.grant == nullptr ||
-      !question.grant->is_released())
-    return;
+  if (!has_failed || question.released == nullptr) return;
   LogOrPrint(driver_->log(), LogEvent::kEndWaiting,
              WithKeys("the shutdown has waited in vain for the cluster to "
                       "confirm the release of ",
-                      {question.grant->key()}));
+                      {question.released->key()}));
 }
 
 absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {

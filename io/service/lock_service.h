@@ -141,10 +141,10 @@ class LockService : private EngineDriver::Delegate,
   void EndWaits();
   // Whether a request that is no read, such as a release, awaits its answer.
   bool HasOpenChanges() const;
-  // Counts the leaders whose validity is nearly over. While there is one,
-  // releases, renewals and writes are answered with kUnknown at once, and go on
-  // in the background. They take no stop token, so in an outage they would keep
-  // the leader's work from returning in time.
+  // Counts the leaders whose renewals go unanswered. While there is one, all
+  // calls but acquires and watches fail at once, and go on in the background.
+  // They take no stop token, so they would keep the leader's work from
+  // returning in time.
   void CountEndangeredLeader(int change);
   // Releases each cached lock when it has no use.
   void RecallCachedLocks();
@@ -206,7 +206,8 @@ class LockService : private EngineDriver::Delegate,
   struct Question {
     AnswerCallback done;
     bool is_read = false;
-    std::shared_ptr<Grant> grant;  // of a release, a renewal or a write
+    bool is_watch = false;
+    std::shared_ptr<Grant> released;  // of a release
   };
 
   LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,

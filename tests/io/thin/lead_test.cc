@@ -190,6 +190,7 @@ TEST_P(LeadTest, InAnOutageTheCallsOfTheWorkDoNotCauseAnOverrun) {
     // Together, the timeouts of these and of the release exceed the lease.
     for (int write = 0; write < 3; ++write)
       EXPECT_FALSE(lock.SetValue("unconfirmed").ok());
+    EXPECT_TRUE(absl::IsUnavailable(process->Get("step").status()));
     shutdown.request_stop();
   };
   const auto work = [&](const HeldLock&, const std::stop_token&) {
