@@ -157,6 +157,10 @@ bool RunnerScope::is_orphaned() const {
   return !scope_.service_->is_forked() && scope_.service_->gate().is_stopped();
 }
 
+bool RunnerScope::is_draining() const {
+  return scope_.service_->drain().has_begun();
+}
+
 absl::Status RunnerScope::status() const {
   return scope_.service_->work().is_closed() ? MemberIsEnding()
                                              : absl::OkStatus();

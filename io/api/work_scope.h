@@ -63,6 +63,7 @@ class RunnerScope {
 
   // FailedPrecondition: the member is ending, so the runner must return.
   absl::Status status() const;
+  bool is_draining() const;
   // The member has stopped during Run(), so the coordinator may be gone.
   bool is_orphaned() const;
   // Meanwhile the end waits only for as long as `lock` lasts. False: the member

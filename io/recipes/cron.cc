@@ -29,14 +29,14 @@ class CronDriver {
     while (true) {
       if (const absl::Status ending = scope_.status(); !ending.ok()) {
         if (!stop.stop_requested()) error_.Update(ending);
-        if (scope_.is_orphaned()) return error_;
+        if (scope_.is_orphaned()) return Result();
         scheduler_.Stop(Now(), absl::ZeroDuration());
       }
       if (stop.stop_requested() || !error_.ok())
         scheduler_.Stop(Now(), absl::InfiniteDuration());
       scheduler_.OnTime(Now());
       if (CarryOut()) continue;
-      if (scheduler_.has_ended()) return error_;
+      if (scheduler_.has_ended()) return Result();
       for (const auto& event :
            requests_.Wait(scheduler_.NextDeadline() - Now().fast)) {
         if (const auto* const answered = std::get_if<AnswerRequest>(&event)) {
@@ -49,6 +49,12 @@ class CronDriver {
   }
 
  private:
+  // A drain is an ordinary end, as the stop token is.
+  absl::Status Result() const {
+    const bool is_drained =
+        scope_.is_draining() && absl::IsFailedPrecondition(error_);
+    return is_drained ? absl::OkStatus() : error_;
+  }
   JobTime Now() { return {clock_.Read().fast, absl::Now()}; }
 
   // Returns whether the scheduler has more to do at once.

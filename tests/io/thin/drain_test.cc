@@ -104,8 +104,9 @@ TEST_P(DrainTest, AScheduledRunFinishesAndIsTheLast) {
     drained = BeginDrain(*process);
     EXPECT_FALSE(lock.stop_token().stop_requested());
   };
-  RunCron(*process, "job", CronSchedule::Parse("@every 100ms").value(), job)
-      .IgnoreError();
+  EXPECT_EQ(RunCron(*process, "job",
+                    CronSchedule::Parse("@every 100ms").value(), job),
+            absl::OkStatus());
   EXPECT_EQ(runs, 1);
   EXPECT_TRUE(drained.get().ok());
 }
