@@ -6,14 +6,17 @@ import (
 	"example.com/cachalot/internal/holder"
 )
 
+const drainReportInterval = 2 * time.Second
+
 // DrainError is the error of a Drain that has timed out.
 type DrainError struct {
-	// Keys has the first key of each lock that was still held, in order.
+	// Keys has the first key of each lock that was still held, or whose release
+	// the cluster had not confirmed, in order.
 	Keys []string
 }
 
 func (e *DrainError) Error() string {
-	return "cachalot: the drain timed out; still held: " + quoteKeys(e.Keys) + ". Release each lock sooner, or allow more time"
+	return "cachalot: the drain timed out; still held: " + quoteKeys(e.Keys) + ". Their holders have not released them, or the cluster has not confirmed that"
 }
 
 // Drain shuts the coordinator down without disturbing the work under its locks.
@@ -36,11 +39,7 @@ func (c *Coordinator) Drain(timeout time.Duration) error {
 	})
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
-	select {
-	case <-c.drainEnded:
-	case <-d.failed:
-	case <-timer.C:
-	}
+	c.awaitDrain(timer.C)
 	var err error
 	d.do(func() {
 		if keys := keysOf(append(c.locksInUse(), c.unfinishedLocks()...)); len(keys) > 0 {
@@ -59,6 +58,33 @@ func (c *Coordinator) Drain(timeout time.Duration) error {
 		d.awaitStop(holder.Min(timeout-time.Since(start), c.config.Timeout))
 	}
 	return err
+}
+
+// awaitDrain logs once which releases it waits for, as it must in an outage.
+func (c *Coordinator) awaitDrain(timeout <-chan time.Time) {
+	ticker := time.NewTicker(drainReportInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-c.drainEnded:
+			return
+		case <-c.driver.failed:
+			return
+		case <-timeout:
+			return
+		case <-ticker.C:
+		}
+		c.driver.do(func() {
+			var locks []*HeldLock
+			for lock := range c.releasing {
+				locks = append(locks, lock)
+			}
+			if len(locks) > 0 {
+				ticker.Stop()
+				c.driver.log.printf("cachalot: the drain waits for the cluster to confirm the release of %s", quoteKeys(keysOf(locks)))
+			}
+		})
+	}
 }
 
 // checkDrained ends the drain if nothing is held. Like the functions below, it

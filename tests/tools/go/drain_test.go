@@ -165,6 +165,20 @@ func TestADrainInAnOutageNamesAnUnansweredRelease(t *testing.T) {
 	must(t, receive(t, released))
 }
 
+func TestADrainLogsTheReleaseThatItWaitsFor(t *testing.T) {
+	t.Parallel()
+	a, lines := startCluster(t, 1).agents[0], make(chan string, 100)
+	logf := func(format string, values ...any) { lines <- fmt.Sprintf(format, values...) }
+	client := coordinator(t, &cachalot.Config{Timeout: patience, Logf: logf}, a.socket)
+	lock := acquire(t, client, "job", time.Hour, nil)
+	resume := a.pause(t)
+	go lock.Release()
+	drained := inBackground(func() error { return client.Drain(patience) })
+	expect(t, receive(t, lines), `cachalot: the drain waits for the cluster to confirm the release of "job"`)
+	resume()
+	must(t, receive(t, drained))
+}
+
 func TestADrainReleasesTheGrantsThatRaceWithIt(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1)

@@ -1,5 +1,6 @@
 // Needs an agent in $CACHALOT_AGENT.
 import assert from "node:assert/strict";
+import { setTimeout as delay } from "node:timers/promises";
 import { connect, LockLostError } from "cachalot";
 import { Cluster } from "cachalot/testing";
 import { Session } from "./node_modules/cachalot/dist/session.js";
@@ -152,3 +153,16 @@ for (const [when, timeoutMs] of [["at its timeout", 100], ["after the last retry
     assert.equal((await log.matching(/confirmed the release of "\d+\/b", "\d+\/c";/)).length, 1);
   });
 }
+
+check("drain says for which release it waits", async ({ log }) => {
+  const link = relay();
+  await link.listen();
+  const client = connect({ agents: link.path, timeoutMs: LONG_MS });
+  const lock = await client.acquire("awaited", { ttlMs: LONG_MS });
+  link.pause();
+  void lock.release();
+  const drained = client.drain(LONG_MS);
+  while ((await log.matching(/waits for the cluster .* "awaited"/)).length === 0) await delay(50);
+  link.resume();
+  assert.deepEqual(await drained, []);
+});

@@ -2,13 +2,23 @@ import { nameLocks, warn } from "./log.js";
 import type { Session } from "./session.js";
 import { clearTimeout, setImmediate, setTimeout } from "./transport/clock.js";
 
+const REPORT_INTERVAL_MS = 2000;
+
 /** Lets holders finish, and closes the session. Returns the keys that were held at the timeout. */
 export async function drain(session: Session, timeoutMs: number): Promise<string[]> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise((resolve) => { timer = setTimeout(resolve, timeoutMs); });
+  let reminder: NodeJS.Timeout | undefined;
+  const remind = (): void => {
+    const awaited = session.unconfirmedReleases();
+    if (awaited.length === 0) reminder = setTimeout(remind, REPORT_INTERVAL_MS);
+    else warn(`drain() waits for the cluster to confirm the release of ${nameLocks(awaited)}`);
+  };
+  reminder = setTimeout(remind, REPORT_INTERVAL_MS);
   session.beginDrain();
   await Promise.race([closeAfterHolders(session), timeout]);
   clearTimeout(timer);
+  clearTimeout(reminder);
   const keys = session.heldKeys();
   void session.closeQuietly();
   if (keys.length > 0) {

@@ -110,6 +110,10 @@ export class Session {
     });
   }
 
+  unconfirmedReleases(): string[] {
+    return [...new Set([...this.releases.values()].map(({ key }) => key))].sort();
+  }
+
   /** The keys whose release has no confirmation, in order. Each release is reported once. */
   takeUnconfirmedReleases(): string[] {
     const keys = new Set<string>();
