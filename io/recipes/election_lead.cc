@@ -118,7 +118,7 @@ class Election::LeaderLoop {
     LogOrPrint(service_->driver().log(), LogEvent::kLeadInterrupted,
                {absl::StrCat("campaigning for ", Escape(key),
                              " again: ", Escape(reason)),
-                {{"key", key}, {"reason", std::string(reason)}}});
+                {{"key", key}, {"reason", absl::StrCat(reason)}}});
   }
 
   Election& election_;

@@ -38,8 +38,9 @@ OverrunWatchdog::~OverrunWatchdog() {
 
 absl::Status OverrunWatchdog::Start() {
   absl::StatusOr<std::thread> thread = StartQuietThread([this] { Watch(); });
-  if (thread.ok()) thread_ = *std::move(thread);
-  return thread.status();
+  if (!thread.ok()) return thread.status();
+  thread_ = *std::move(thread);
+  return absl::OkStatus();
 }
 
 void OverrunWatchdog::Watch() {
