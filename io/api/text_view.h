@@ -10,6 +10,13 @@
 
 namespace cachalot {
 
+namespace internal {
+template <typename Text>
+concept OnlyStandardText =
+    std::is_convertible_v<const Text&, std::string_view> &&
+    !std::is_convertible_v<const Text&, absl::string_view>;
+}  // namespace internal
+
 // Borrowed text in the API: an absl::string_view that also accepts a
 // std::string_view. With Debian 12's Abseil, those are two unrelated types.
 class TextView : public absl::string_view {
@@ -17,17 +24,16 @@ class TextView : public absl::string_view {
   constexpr TextView() = default;
   constexpr TextView(const char* text, size_t size)
       : absl::string_view(text, size) {}
+  // Implicit, so that callers pass their strings as they are. The first one
+  // also copies a TextView correctly.
+  // NOLINTBEGIN(google-explicit-constructor,*-forwarding-reference-overload)
   template <typename Text>
   requires std::is_convertible_v<Text, absl::string_view>
-  // NOLINTNEXTLINE(*-forwarding-reference-overload): it also copies correctly
   constexpr TextView(Text&& text)
       : absl::string_view(Convert(std::forward<Text>(text))) {}
-  template <typename Text>
-  requires(
-      std::is_convertible_v<const Text&, std::string_view> &&
-      !std::is_convertible_v<
-          const Text&, absl::string_view>) constexpr TextView(const Text& text)
-      : TextView(FromStandard(text)) {}
+  template <internal::OnlyStandardText Text>
+  constexpr TextView(const Text& text) : TextView(FromStandard(text)) {}
+  // NOLINTEND(google-explicit-constructor,*-forwarding-reference-overload)
 
  private:
   static constexpr absl::string_view Convert(absl::string_view text) {
