@@ -7,6 +7,15 @@ import subprocess
 from tests.released import survey
 
 
+def issue_certificates(program, pki, members):
+    for words in [["ca"], ["client", "app"], *(["node", name] for name in members)]:
+        survey.output_of(program, "cert", *words, "--dir", pki)
+
+
+def certificate_flags(pki, name):
+    return ["--ca", pki / "ca.pem", "--cert", pki / f"{name}.pem", "--key", pki / f"{name}.key"]
+
+
 class Agent:
     def __init__(self, program, folder, name, *flags):
         self.name, self.socket = name, str(folder / f"{name}.sock")
@@ -56,15 +65,13 @@ class Agents(Cluster):
 
     def __init__(self, program, folder, replicas, only_tls):
         names, pki = ["n1", "n2", "n3"], folder / "pki"
-        for words in [["ca"], ["client", "app"], *(["node", name] for name in names)]:
-            survey.output_of(program, "cert", *words, "--dir", pki)
+        issue_certificates(program, pki, names)
         binds, clients = ([survey.free_address() for _ in names] for _ in range(2))
         self.agents = [
             Agent(
                 program, folder, name, "--bind", bind, "--clients", client,
                 "--join", ",".join(binds), "--founders", ",".join(names),
-                "--data-dir", folder / name, "--ca", pki / "ca.pem",
-                "--cert", pki / f"{name}.pem", "--key", pki / f"{name}.key",
+                "--data-dir", folder / name, *certificate_flags(pki, name),
             )
             for name, bind, client in zip(names, binds, clients)
         ]
@@ -88,8 +95,10 @@ class Agents(Cluster):
 class Embedded(Cluster):
     """The replicas are the voters. An agent without a vote joins them for the commands."""
 
-    def __init__(self, program, folder, replicas):
-        binds = [survey.free_address() for _ in replicas]
+    def __init__(self, program, folder, replicas, uses_tls):
+        binds, pki = [survey.free_address() for _ in replicas], folder / "pki"
+        if uses_tls:
+            issue_certificates(program, pki, ["observer", *(each.name for each in replicas)])
         for replica, bind in zip(replicas, binds):
             replica.environment |= {
                 "NAME": replica.name,
@@ -98,8 +107,15 @@ class Embedded(Cluster):
                 "FOUNDERS": ",".join(each.name for each in replicas),
                 "DATA_DIR": str(folder / replica.name),
             }
+            if uses_tls:
+                replica.environment |= {
+                    "TLS_CERT": str(pki / f"{replica.name}.pem"),
+                    "TLS_KEY": str(pki / f"{replica.name}.key"),
+                    "TLS_CA": str(pki / "ca.pem"),
+                }
         self.observer = Agent(
             program, folder, "observer", "--bind", survey.free_address(),
             "--join", ",".join(binds), "--vote", "never", "--state-dir", "",
+            *(certificate_flags(pki, "observer") if uses_tls else []),
         )
         self.agents = [self.observer]

@@ -21,7 +21,8 @@ class World(contextlib.ExitStack):
         self.replicas = [Replica(name, folder, self.history) for name in ["r1", "r2", "r3"]]
         self._numbers = itertools.count(1)
         if deployment.is_embedded:
-            self.cluster = clusters.Embedded(program, folder, self.replicas)
+            uses_tls = deployment.flaw is None  # The example of 0.12.0 takes no certificates.
+            self.cluster = clusters.Embedded(program, folder, self.replicas, uses_tls)
         else:
             self.cluster = clusters.Agents(program, folder, self.replicas, only_tls)
         # An exit that precedes a tick is thereby recorded before it.

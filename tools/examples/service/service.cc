@@ -83,6 +83,9 @@ int main() {
   options.founders = absl::StrSplit(Setting("FOUNDERS", "r1"), ',');
   options.data_dir = Setting("DATA_DIR", "data");
   options.key_file = Setting("KEY_FILE", "");
+  options.certificates.cert = Setting("TLS_CERT", "");
+  options.certificates.key = Setting("TLS_KEY", "");
+  options.certificates.ca = Setting("TLS_CA", "");
   options.log = [](const cachalot::LogRecord& record) {
     std::cerr << ToLine(record, absl::UTCTimeZone()) + "\n";
   };
@@ -91,6 +94,10 @@ int main() {
   cachalot::Coordinator& cluster = **created;
 
   httplib::Server server;
+  // The default, SO_REUSEPORT, would let two replicas share one address.
+  server.set_socket_options([on = 1](int socket) {
+    setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  });
   server.Post(R"(/deposit/([\w-]+))", [&](const httplib::Request& request,
                                           httplib::Response& response,
                                           const httplib::ContentReader&) {
