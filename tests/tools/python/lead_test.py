@@ -86,6 +86,19 @@ class WithDouble(unittest.TestCase):
 
         self.assertIsNone(self.lead(work).result(PATIENCE_S))
 
+    def test_a_cancelled_call_of_the_work_is_no_error_after_a_loss(self):
+        def work(held, stop):
+            if keys:
+                self.cluster.lose(KEY)
+                self.cluster.lock(keys.pop(), cancel=stop)
+                self.fail("the acquire was not cancelled")
+
+        keys = ["step"]
+        with self.assertLogs("cachalot") as logs:
+            self.lead(work).result(PATIENCE_S)
+        self.assertIn("work, and campaigns again", logs.output[-1])
+        self.assertNotIn("Traceback", "".join(logs.output))
+
     def test_an_acquire_that_a_drain_refuses_is_no_error_of_the_work(self):
         def work(held, stop):
             in_background(self.cluster.drain, PATIENCE_S)
@@ -271,6 +284,26 @@ class WithAsyncio(unittest.IsolatedAsyncioTestCase):
         shutdown.set()
         await asyncio.wait_for(leading, PATIENCE_S)
         self.assertIsNone(await self.election.leader())
+
+    async def test_a_cancellation_after_a_loss_is_no_error_of_the_work(self):
+        async def cancelled_acquire(stop):
+            await self.cluster.lock("step", cancel=stop)
+
+        async def cancelled_task(stop):
+            (step := asyncio.create_task(asyncio.sleep(HOUR))).cancel()
+            await step
+
+        async def work(held, stop):
+            if steps:
+                self.cluster.lose(KEY)
+                await steps.pop()(stop)
+                self.fail("the step was not cancelled")
+
+        steps = [cancelled_acquire, cancelled_task]
+        with self.assertLogs("cachalot") as logs:
+            await asyncio.wait_for(self.election.lead(work), PATIENCE_S)
+        self.assertEqual(sum("work, and campaigns again" in line for line in logs.output), 2)
+        self.assertNotIn("Traceback", "".join(logs.output))
 
     async def test_a_cancelled_task_resigns_after_the_work(self):
         leading = asyncio.create_task(self.election.lead(self.work))

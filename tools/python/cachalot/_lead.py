@@ -80,6 +80,8 @@ class Candidacy:
             if error is not None:
                 raise error
             return False
+        if isinstance(error, Cancelled):
+            error = None
         logger.warning(
             "the leader of %r has stopped its work%s, and campaigns again: %s",
             self.key,

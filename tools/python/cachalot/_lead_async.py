@@ -55,7 +55,8 @@ async def lead(candidacy: Candidacy, work: Work) -> None:
                 term.stop.is_set()
         await term.driver.wait_async(term.end(), CLOSE_PATIENCE)
         problem = asyncio.CancelledError() if serving.cancelled() else serving.result()
-        if isinstance(problem, asyncio.CancelledError) and candidacy.ended.is_set():
+        was_stopped = candidacy.ended.is_set() or term.trouble is not None
+        if isinstance(problem, asyncio.CancelledError) and was_stopped:
             problem = None
         goes_on = candidacy.goes_on_after(term, problem)
         if cancellation is not None:
