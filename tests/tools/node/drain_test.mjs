@@ -1,6 +1,5 @@
 // Needs an agent in $CACHALOT_AGENT.
 import assert from "node:assert/strict";
-import { setTimeout as delay } from "node:timers/promises";
 import { connect, LockLostError } from "cachalot";
 import { Cluster } from "cachalot/testing";
 import { Session } from "./node_modules/cachalot/dist/session.js";
@@ -162,7 +161,7 @@ check("drain says for which release it waits", async ({ log }) => {
   link.pause();
   void lock.release();
   const drained = client.drain(LONG_MS);
-  while ((await log.matching(/waits for the cluster .* "awaited"/)).length === 0) await delay(50);
+  await log.until(/waits for the cluster .* "awaited"/);
   link.resume();
   assert.deepEqual(await drained, []);
 });

@@ -186,11 +186,13 @@ check("a failed client stops the work, and ends lead with its error", async ({ a
 });
 
 check("calls wait as usual while a revoked leadership runs out", async ({ a, b }) => {
-  const shutdown = new AbortController();
-  await a.lead("stuck", { ttlMs: 4000, signal: shutdown.signal, onOverrun: () => shutdown.abort() },
+  const [shutdown, overrun] = [new AbortController(), new AbortController()];
+  await a.lead("stuck", { ttlMs: 4000, signal: shutdown.signal, onOverrun: () => overrun.abort() },
     async () => {
+      // Otherwise lead would log an error of the work and campaign again.
+      shutdown.abort();
       await b.revoke("election/stuck", "enough");
-      while (!shutdown.signal.aborted) {
+      while (!overrun.signal.aborted) {
         await a.withLock("request", {}, (lock) => lock.setValue("confirmed"));
         await delay(20);
       }
