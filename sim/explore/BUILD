@@ -7,6 +7,7 @@ room(
         "//engine/base:random",
         "//engine/client",
         "//engine/consensus",
+        "//engine/lifecycle",
         "//engine/locks",
         "//engine/node",
         "//engine/record:fingerprint",

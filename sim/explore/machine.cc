@@ -173,7 +173,7 @@ uint64_t FingerprintOf(const Stimulus& stimulus) {
 Machine::Machine(HostId id, MachineOptions options, SavedState disk)
     : id_(id),
       options_(std::make_shared<const MachineOptions>(std::move(options))),
-      disk_(std::move(disk)) {
+      directory_{.saved = std::move(disk)} {
   CHECK(id.value() <= kHostsMax);
 }
 
@@ -183,19 +183,26 @@ uint64_t Machine::fingerprint() const {
 }
 
 Turn Machine::Take(const Now& now, const Stimulus& stimulus) const {
-  Turn turn;
   Machine next = *this;
-  next.fingerprint_.reset();
+  Turn turn = next.Advance(now, stimulus);
+  next.NoteChanges(*this, turn);
+  turn.machine = std::make_shared<const Machine>(std::move(next));
+  return turn;
+}
+
+Turn Machine::Advance(const Now& now, const Stimulus& stimulus) {
+  Turn turn;
+  fingerprint_.reset();
   const auto tell = [&](const Event& event) {
-    next.Step(now, event, turn);
-    next.Step(now, TurnEnded(), turn);
+    Step(now, event, turn);
+    Step(now, TurnEnded(), turn);
   };
   std::visit(Overloaded{
                  [&](const Started&) {
-                   next.Start(now);
+                   Start(now);
                    tell(TimeAdvanced());
                  },
-                 [&](const Crashed& crash) { next.Crash(crash.saves_kept); },
+                 [&](const Crashed& crash) { Crash(crash.saves_kept); },
                  [&](const PacketArrived& arrived) {
                    const Packet& packet = *arrived.packet;
                    const Address from = HostAddress(packet.from);
@@ -206,21 +213,30 @@ Turn Machine::Take(const Now& now, const Stimulus& stimulus) const {
                    }
                  },
                  [&](const SaveDone&) {
-                   const SaveId save = next.saves_.front().save;
-                   next.FinishSave();
+                   const SaveId save = saves_.front().save;
+                   FinishSave();
                    tell(StateSaved{save});
                  },
                  [&](const EventGiven& told) { tell(told.event); },
              },
              stimulus);
-  while (options_->saves_at_once && !next.saves_.empty()) {
-    const SaveId save = next.saves_.front().save;
-    next.FinishSave();
+  while (options_->saves_at_once && !saves_.empty()) {
+    const SaveId save = saves_.front().save;
+    FinishSave();
     tell(StateSaved{save});
   }
-  next.NoteChanges(*this, turn);
-  turn.machine = std::make_shared<const Machine>(std::move(next));
   return turn;
+}
+
+void Machine::SetOptions(MachineOptions options) {
+  CHECK(!is_up());
+  options_ = std::make_shared<const MachineOptions>(std::move(options));
+}
+
+void Machine::SetDirectory(DataDirectory directory) {
+  CHECK(!is_up());
+  fingerprint_.reset();
+  directory_ = std::move(directory);
 }
 
 Deadline Machine::NextDeadline() const {
@@ -234,18 +250,24 @@ void Machine::Start(const Now& now) {
   options.seed = (options.seed * 10 + id_.value()) * 1000 + processes_;
   options.name = HostName(id_);
   options.address = HostAddress(id_);
-  options.token_base = uint64_t{1000 + processes_} << 30;
+  if (options.token_base == NodeOptions().token_base) {
+    options.token_base = uint64_t{1000 + processes_} << 30;
+  }
   // A person bootstraps a cluster once.
   if (processes_ > 1) options.bootstrap = false;
   if (options_->keeps == Keeps::kMemory) {
-    options.memory = disk_.memory.value_or(Memory{.starts = 0});
+    options.memory = disk().memory.value_or(Memory{.starts = 0});
     ++options.memory->starts;
-    disk_.memory = options.memory;
+    directory_.saved.memory = options.memory;
+  }
+  if (options_->keeps == Keeps::kDirectory) {
+    options.keeps_log = true;
+    options.memory = directory_.Open(options.force_bootstrap);
   }
   std::optional<SavedState> found;
-  if (!disk_.identity.node.IsNone()) found = disk_;
-  absl::StatusOr<Node> node =
-      Node::Create(std::move(options), now, std::move(found));
+  if (!disk().identity.node.IsNone()) found = disk();
+  absl::StatusOr<Node> node = Node::Create(
+      std::move(options), now, std::move(found), directory_.pending);
   CHECK(node.ok()) << node.status().ToString();
   node_ = *std::move(node);
 }
@@ -257,19 +279,24 @@ void Machine::Crash(uint64_t saves_kept) {
   node_.reset();
   switch (options_->keeps) {
     case Keeps::kDisk:
+    case Keeps::kDirectory:
       return;
     case Keeps::kMemory:
-      disk_ = SavedState{.memory = std::move(disk_.memory)};
+      directory_.RemoveJournal();
       return;
     case Keeps::kNothing:
-      disk_ = SavedState();
+      directory_ = DataDirectory();
       return;
   }
 }
 
 void Machine::FinishSave() {
   CHECK(!saves_.empty());
-  disk_.Apply(saves_.front().change);
+  if (options_->keeps == Keeps::kDirectory) {
+    directory_.Save(saves_.front().change);
+  } else {
+    directory_.saved.Apply(saves_.front().change);
+  }
   saves_.pop_front();
 }
 
@@ -300,7 +327,7 @@ void Machine::Perform(Action action, Turn& turn) {
             turn.notices.push_back(std::move(notice));
           },
           [&](AnnounceStanding&&) {},
-          [&](LeaveCompleted&&) {},
+          [&](LeaveCompleted&&) { turn.has_left = true; },
           [&](LeaveRefused&&) {},
           [&](AnnounceSession&&) {},
       },
@@ -310,7 +337,7 @@ void Machine::Perform(Action action, Turn& turn) {
 void Machine::Send(const Address& to, bool is_frame, std::string bytes,
                    Turn& turn) {
   if (is_frame && !turn.complaint.has_value()) {
-    turn.complaint = CheckPromise(*node_, disk_, bytes);
+    turn.complaint = CheckPromise(*node_, disk(), bytes);
   }
   const HostId host = HostAt(to);
   if (host == HostId()) return;  // nobody has that address
@@ -344,7 +371,8 @@ uint64_t Machine::ComputeFingerprint() const {
   Hash hash;
   hash.Add(id_).Add(processes_).Add(uint64_t{is_up()});
   if (is_up()) hash.Add(FingerprintOf(*node_));
-  AddTo(hash, disk_);
+  AddTo(hash, disk());
+  if (options_->keeps == Keeps::kDirectory) directory_.AddValuesTo(hash);
   hash.Add(uint64_t{saves_.size()});
   for (const SaveState& order : saves_) AddTo(hash, order);
   return hash.value();

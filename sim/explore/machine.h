@@ -18,6 +18,7 @@
 #include "engine/types/options.h"
 #include "engine/types/saved_state.h"
 #include "sim/checkers/complaint.h"
+#include "sim/explore/data_directory.h"
 #include "sim/world/host.h"
 
 namespace cachalot::sim {
@@ -40,12 +41,13 @@ enum class Keeps : uint8_t {
   kDisk,
   kMemory,  // NodeOptions::memory, and nothing else
   kNothing,
+  kDirectory,  // a data directory: NodeOptions::keeps_log, with metadata
 };
 
 // Options of the machines of a small world.
 struct MachineOptions {
-  // The machine fills in name, address and token base, and derives a seed for
-  // each process from the seed here.
+  // The machine fills in name, address and, unless it is set, the token base.
+  // It derives a seed for each process from the seed here.
   NodeOptions node;
   Keeps keeps = Keeps::kDisk;
   // Saves finish in the turn that orders them; otherwise each is a choice.
@@ -78,6 +80,7 @@ struct Turn {
   std::vector<PacketPointer> sent;
   std::vector<AnswerRequest> answers;
   std::vector<NotifyHolder> notices;
+  bool has_left = false;  // the process may exit
 
   // For the judge.
   std::optional<Term> leads;  // the term in which the node became leader
@@ -100,11 +103,20 @@ class Machine {
   // process can be Started.
   Turn Take(const Now& now, const Stimulus& stimulus) const;
 
+  // For a world that owns its machines and does not branch. Advance() is Take()
+  // without the copy: it sets neither Turn::machine nor what is for the judge,
+  // except the complaint.
+  Turn Advance(const Now& now, const Stimulus& stimulus);
+  // REQUIRES, of both: !is_up().
+  void SetOptions(MachineOptions options);
+  void SetDirectory(DataDirectory directory);
+
   HostId id() const { return id_; }
   bool is_up() const { return node_.has_value(); }
   // REQUIRES: is_up().
   const Node& node() const { return *node_; }
-  const SavedState& disk() const { return disk_; }
+  const SavedState& disk() const { return directory_.saved; }
+  const DataDirectory& directory() const { return directory_; }
   size_t saves_open() const { return saves_.size(); }
   Deadline NextDeadline() const;
 
@@ -125,7 +137,7 @@ class Machine {
   std::shared_ptr<const MachineOptions> options_;
   uint64_t processes_ = 0;  // started so far
   std::optional<Node> node_;
-  SavedState disk_;
+  DataDirectory directory_;      // has values only with Keeps::kDirectory
   std::deque<SaveState> saves_;  // ordered and not finished
   // Computed when it is first asked for.
   mutable std::optional<uint64_t> fingerprint_;

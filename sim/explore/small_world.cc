@@ -600,7 +600,8 @@ Complaint SmallWorld::JudgeCommits(const Node& node, const Turn& turn) const {
   const Consensus& consensus = node.consensus();
   if (!consensus.leads() || turn.commits.empty()) return std::nullopt;
   // Else a voter may have lost since what it had saved and acknowledged.
-  if (options_->machine.keeps != Keeps::kDisk) return std::nullopt;
+  const Keeps keeps = options_->machine.keeps;
+  if (keeps != Keeps::kDisk && keeps != Keeps::kDirectory) return std::nullopt;
   std::map<NodeId, SavedLog> saved;
   for (const Host& host : hosts_) {
     const SavedState& disk = host.machine->disk();

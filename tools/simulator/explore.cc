@@ -96,9 +96,9 @@ void AddOptions(CLI::App& app, Command& command) {
        {"recall", Wants::kRecall}},
       "one-lock, two-keys, upgrade or recall: what the clients do [one-lock]");
   add("--keeps", command.keeps,
-      "disk, memory or nothing: what a process that starts again "
+      "disk, directory, memory or nothing: what a process that starts again "
       "finds of the last one")
-      ->check(CLI::IsMember({"disk", "memory", "nothing"}));
+      ->check(CLI::IsMember({"disk", "directory", "memory", "nothing"}));
 
   app.option_defaults()->group("Exploring");
   add("--states", command.explore.states_max, "At most so many");
@@ -273,7 +273,9 @@ int Main(int argc, char** argv) {
   command.world.machine.saves_at_once = !command.saves_are_choices;
   command.world.machine.keeps = command.keeps == "disk"     ? Keeps::kDisk
                                 : command.keeps == "memory" ? Keeps::kMemory
-                                                            : Keeps::kNothing;
+                                : command.keeps == "directory"
+                                    ? Keeps::kDirectory
+                                    : Keeps::kNothing;
   std::signal(SIGABRT, SayHowToReplay);
   if (app.count("--path") > 0) return Tell(command, *beginning);
   if (command.by_even_draws) command.walk.depth = 0;

@@ -71,6 +71,8 @@ std::string NameOf(Keeps keeps) {
       return "Disk";
     case Keeps::kMemory:
       return "Memory";
+    case Keeps::kDirectory:
+      return "Directory";
     case Keeps::kNothing:
       break;
   }
@@ -79,7 +81,7 @@ std::string NameOf(Keeps keeps) {
 
 INSTANTIATE_TEST_SUITE_P(Keeping, FoundersTest,
                          testing::Values(Keeps::kDisk, Keeps::kMemory,
-                                         Keeps::kNothing),
+                                         Keeps::kNothing, Keeps::kDirectory),
                          [](const auto& info) { return NameOf(info.param); });
 
 }  // namespace
