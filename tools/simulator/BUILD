@@ -5,7 +5,7 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "simulator",
     exclude = [
-        "explore.cc",
+        "explore*",
         "simulate.cc",
     ],
     deps = [
@@ -41,8 +41,11 @@ room(
 
 room(
     name = "explore_main",
-    srcs = ["explore.cc"],
-    hdrs = [],
+    srcs = [
+        "explore.cc",
+        "explore_directories.cc",
+    ],
+    hdrs = ["explore_directories.h"],
     alwayslink = True,
     deps = [
         "//sim/explore",

@@ -25,6 +25,7 @@
 #include "sim/explore/story.h"
 #include "sim/explore/walker.h"
 #include "tools/base/flags.h"
+#include "tools/simulator/explore_directories.h"
 
 namespace cachalot::sim {
 namespace {
@@ -252,8 +253,12 @@ std::string WordsOf(const CLI::App& app) {
 }
 
 int Main(int argc, char** argv) {
+  if (argc > 1 && std::string(argv[1]) == "directories") {
+    return ExploreDirectories(argc - 1, argv + 1);
+  }
   Command command;
-  const auto parser = tools::NewApp("Explores small worlds");
+  const auto parser = tools::NewApp(
+      "Explores small worlds; see also `explore directories --help`");
   CLI::App& app = *parser;
   AddOptions(app, command);
   try {

@@ -7,6 +7,7 @@ room_tests(
     },
     deps = [
         "//engine/base:random",
+        "//engine/wire",
         "//sim/explore",
     ],
 )
