@@ -40,9 +40,14 @@ DurableCounts& DurableCounts::operator+=(const DurableCounts& other) {
 // --- What the operator does --------------------------------------------------
 
 void DurableJudge::NoteSuccessorOrdered(const Machine& machine,
-                                        uint64_t source) {
+                                        std::optional<uint64_t> source) {
   ++counts_.orders;
-  sources_.insert(source);
+  if (source.has_value()) {
+    sources_.insert(*source);
+    source_hosts_.insert(machine.id());
+  } else {
+    is_source_known_ = false;
+  }
   clusters_[machine.directory().cluster()].may_end = true;
   clusters_[machine.disk().identity.cluster].may_end = true;
   if (!machine.is_up()) return;
@@ -50,6 +55,10 @@ void DurableJudge::NoteSuccessorOrdered(const Machine& machine,
   for (const ClusterId& heard : processes_[machine.id()].knowledge.heard) {
     clusters_[heard].may_end = true;
   }
+}
+
+void DurableJudge::NoteDeclaredLost(ClusterId cluster) {
+  clusters_[cluster].may_end = true;
 }
 
 void DurableJudge::NoteDissolveOrdered(const Machine& machine) {
@@ -219,15 +228,17 @@ void DurableJudge::JudgeBootstrap(const Node& node) {
     }
   }
   bool has_order = false;
+  bool has_source = false;
   bool needs_init = true;
   for (const auto& [host, knowledge] : founders) {
     has_order |= knowledge.has_order;
+    has_source |= knowledge.has_order && source_hosts_.contains(host);
     needs_init &= knowledge.awaits_init && knowledge.remembered.IsNone() &&
                   !initialized_.contains(host);
   }
   Cluster& cluster = clusters_[born];
   cluster.exists = true;
-  cluster.is_successor = has_order;
+  cluster.has_source = has_source;
   cluster.may_end |= has_standing_orders_;
   if (has_order) return;
   for (const auto& [host, knowledge] : founders) {
@@ -308,8 +319,8 @@ void DurableJudge::NoteRead(HostId host, ClusterId cluster, uint64_t floor,
     Complain(verdict::kOlderValue,
              Say(what, ", which had acknowledged value ", floor));
   }
-  if (read.is_successor && is_source_known_ && !sources_.empty() &&
-      !read.sent.contains(value) && !sources_.contains(value)) {
+  if (read.has_source && is_source_known_ && !read.sent.contains(value) &&
+      !sources_.contains(value)) {
     Complain(verdict::kOtherSource,
              Say(what, ", unlike each source that was ordered"));
   }

@@ -81,8 +81,11 @@ class DurableJudge {
   // --- What the operator does ------------------------------------------------
 
   // An order ends the cluster of `machine`, and each that it has heard of. The
-  // successor must begin with the value `source`.
-  void NoteSuccessorOrdered(const Machine& machine, uint64_t source);
+  // successor must begin with the value `source`, if the order names one.
+  void NoteSuccessorOrdered(const Machine& machine,
+                            std::optional<uint64_t> source);
+  // A blank member has named the cluster that its `recover` replaces.
+  void NoteDeclaredLost(ClusterId cluster);
   void NoteDissolveOrdered(const Machine& machine);
   void NoteLeaveOrdered(const Machine& machine);
   void NoteInitOrdered(HostId host);
@@ -127,9 +130,9 @@ class DurableJudge {
     // What each machine knew when it agreed to the bootstrap. A founder cannot
     // withdraw, so what it hears later does not count.
     absl::btree_map<HostId, FounderKnowledge> founders;
-    bool exists = false;  // it has committed an entry
-    bool is_successor = false;
-    bool may_end = false;  // by an order, or because it had nothing to lose
+    bool exists = false;      // it has committed an entry
+    bool has_source = false;  // a founder has had an order
+    bool may_end = false;     // by an order, or because it had nothing to lose
     bool has_old_copy = false;
     bool has_reverted_quorum = false;
     // The end of the most up-to-date log that was ever stored.
@@ -165,6 +168,7 @@ class DurableJudge {
   // The values of all ordered sources. A successor may begin with another if a
   // source may have been destroyed, or an order has named none.
   absl::btree_set<uint64_t> sources_;
+  absl::btree_set<HostId> source_hosts_;
   bool is_source_known_;
   DurableCounts counts_;
   std::optional<DurableViolation> violation_;

@@ -1,5 +1,6 @@
 // What each move does, and the table of all moves.
 
+#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -95,11 +96,14 @@ void Recover(DurableWorld& world, HostId host) {
   const Machine& machine = world.machine(host);
   if (!machine.is_up()) return;
   // An order that the command reports as refused excuses nothing.
-  if (machine.node().FindRecovery() == Recovery::kPossible) {
+  const bool is_accepted = machine.node().FindRecovery() == Recovery::kPossible;
+  if (is_accepted) {
     world.judge().NoteSuccessorOrdered(
         machine, FindWrittenNumber(machine.node().CollectValues()));
   }
   world.Tell(host, RecoveryOrdered());
+  if (is_accepted)
+    world.judge().NoteDeclaredLost(machine.node().memory().cluster);
 }
 
 void Dissolve(DurableWorld& world, HostId host) {
@@ -134,10 +138,13 @@ void ForceBootstrap(DurableWorld& world, HostId host) {
   world.Kill(host);
   DataDirectory opened = world.machine(host).directory();
   opened.Open(/*force_bootstrap=*/true);
-  world.judge().NoteSuccessorOrdered(
-      world.machine(host), opened.pending == nullptr
-                               ? 0
-                               : FindWrittenNumber(opened.pending->values));
+  // A directory without a log, or with an outdated one, is no source (B16).
+  std::optional<uint64_t> source;
+  if (opened.pending != nullptr &&
+      opened.pending->use != Backup::Use::kOutdated) {
+    source = FindWrittenNumber(opened.pending->values);
+  }
+  world.judge().NoteSuccessorOrdered(world.machine(host), source);
   world.Start(host, kFlags);
 }
 
