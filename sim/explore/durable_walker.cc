@@ -178,7 +178,7 @@ DurableWalkResult DurableWalker::Run(const DurableWorld& beginning) {
     result.counts += world.judge().counts();
     const std::optional<DurableViolation>& found = world.judge().violation();
     if (!found.has_value()) continue;
-    ++result.verdicts[std::string(found->verdict)];
+    ++result.verdicts[static_cast<std::string>(found->verdict)];
     if (!options_.verdict.empty() && found->verdict != options_.verdict) {
       continue;
     }

@@ -29,7 +29,8 @@ class DurableWorldTest : public testing::Test {
   }
   std::string Verdict() const {
     const auto& violation = world_.judge().violation();
-    return violation.has_value() ? std::string(violation->verdict) : "";
+    return violation.has_value() ? static_cast<std::string>(violation->verdict)
+                                 : "";
   }
   const Machine& At(uint64_t host) const {
     return world_.machine(HostId(host));
