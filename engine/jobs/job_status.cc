@@ -245,6 +245,8 @@ JobStatus JobStatus::Parse(absl::string_view text) {
       status.history.push_back(*std::move(run));
     if (std::optional<JobDrop> drop = ParseDrop(take_text(NameOfDrop(i))))
       status.drops.push_back(*std::move(drop));
+    if (auto end = ForcedEnd::Parse(take_text(absl::StrCat("end-", i))))
+      status.forced_ends.push_back(*std::move(end));
   }
   if (fields.contains("last-start")) {
     JobRun last;
@@ -304,6 +306,12 @@ std::string JobStatus::ToString() const {
   for (size_t i = 0; i < drops.size(); ++i) {
     const std::string line =
         absl::StrCat(NameOfDrop(i), ": ", ToLine(drops[i]), "\n");
+    if (text.size() + line.size() > kBytesWithHistoryMax) break;
+    text += line;
+  }
+  for (size_t i = 0; i < forced_ends.size(); ++i) {
+    const std::string line =
+        absl::StrCat("end-", i, ": ", forced_ends[i].ToLine(), "\n");
     if (text.size() + line.size() > kBytesWithHistoryMax) break;
     text += line;
   }

@@ -9,6 +9,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/jobs/forced_end.h"
 #include "engine/jobs/job_drop.h"
 #include "engine/types/ids.h"
 
@@ -103,9 +104,10 @@ struct JobStatus {
   std::optional<absl::Time> last_success;  // when that run started
   uint64_t runs = 0;
   uint64_t failures = 0;
-  std::vector<JobDrop> drops;  // the latest first
-  uint64_t dropped = 0;        // ticks and retries
-  uint64_t command = 0;        // JobOptions::command
+  std::vector<JobDrop> drops;          // the latest first
+  uint64_t dropped = 0;                // ticks and retries
+  uint64_t command = 0;                // JobOptions::command
+  std::vector<ForcedEnd> forced_ends;  // the latest first
 
   // Written by a standby.
   std::optional<JobConflict> conflict;

@@ -50,6 +50,7 @@ class JobTenure {
     status_.NoteChange(text);
   }
   void OnRunEnded(const Context& context, int exit_code, RunEnd end);
+  void OnForcedEnd(const ForcedEnd& end) { status_.AddForcedEnd(end); }
   void OnClockStepped() { has_clock_stepped_ = true; }
   void OnLockUnused() { is_lock_in_use_ = false; }
 

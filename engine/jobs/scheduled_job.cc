@@ -152,6 +152,10 @@ void ScheduledJob::OnRunEnded(const JobTime& now, int exit_code, RunEnd end,
     tenure_->OnRunEnded({now, options_, port}, exit_code, end);
 }
 
+void ScheduledJob::OnForcedEnd(const ForcedEnd& end) {
+  if (tenure_.has_value()) tenure_->OnForcedEnd(end);
+}
+
 void ScheduledJob::OnLockUnused() {
   if (tenure_.has_value()) tenure_->OnLockUnused();
 }

@@ -29,6 +29,7 @@ class ScheduledJob {
   void OnNotice(const NotifyHolder& notice);
   void OnStatusChanged(std::optional<absl::string_view> text);
   void OnRunEnded(const JobTime& now, int exit_code, RunEnd end, JobPort& port);
+  void OnForcedEnd(const ForcedEnd& end);
   void OnLockUnused();
 
   void Advance(const JobTime& now, JobPort& port);

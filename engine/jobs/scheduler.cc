@@ -94,6 +94,15 @@ void Scheduler::OnRunEnded(const JobTime& now, absl::string_view job,
   Settle(now, found);
 }
 
+void Scheduler::OnForcedEnd(const JobTime& now, const std::string& job,
+                            const ForcedEnd& end) {
+  port_.Trace(job, end.ToString());
+  const auto found = jobs_.find(job);
+  if (found == jobs_.end()) return;
+  found->second.job.OnForcedEnd(end);
+  Settle(now, found);
+}
+
 void Scheduler::OnLockUnused(const JobTime& now, absl::string_view job) {
   const auto found = jobs_.find(job);
   if (found == jobs_.end()) return;

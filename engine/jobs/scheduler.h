@@ -40,6 +40,10 @@ class Scheduler {
   void OnNotice(const JobTime& now, const NotifyHolder& notice);
   void OnRunEnded(const JobTime& now, absl::string_view job, int exit_code,
                   RunEnd end = RunEnd::kFinished);
+  // The driver has ended processes of a run. It reports that before
+  // OnLockUnused(), so that the status can still be written.
+  void OnForcedEnd(const JobTime& now, const std::string& job,
+                   const ForcedEnd& end);
   // No process of the job needs the lock any more.
   void OnLockUnused(const JobTime& now, absl::string_view job);
 

@@ -111,6 +111,13 @@ void StatusKeeper::EndRun(int exit_code, std::optional<absl::Duration> duration,
   ++version_;
 }
 
+void StatusKeeper::AddForcedEnd(const ForcedEnd& end) {
+  std::vector<ForcedEnd>& ends = own_.forced_ends;
+  ends.insert(ends.begin(), end);
+  if (ends.size() > JobStatus::kHistoryMax) ends.pop_back();
+  ++version_;
+}
+
 void StatusKeeper::Drop(JobDrop drop, const char* reason, JobPort& port) {
   if (drop.count == 0) return;
   drop.reason = reason;
@@ -226,6 +233,9 @@ void StatusKeeper::Inherit(JobStatus stored, JobPort& port) {
   std::vector<JobRun>& history = own_.history;
   history.insert(history.end(), stored.history.begin(), stored.history.end());
   history.resize(std::min(history.size(), JobStatus::kHistoryMax));
+  std::vector<ForcedEnd>& ends = own_.forced_ends;
+  ends.insert(ends.end(), stored.forced_ends.begin(), stored.forced_ends.end());
+  ends.resize(std::min(ends.size(), JobStatus::kHistoryMax));
 }
 
 void StatusKeeper::TakeOrders(const JobStatus& stored, JobPort& port) {

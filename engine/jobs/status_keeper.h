@@ -62,6 +62,7 @@ class StatusKeeper {
   void EndClaim(bool starts);
   void EndRun(int exit_code, std::optional<absl::Duration> duration,
               std::optional<JobRetry> retry);
+  void AddForcedEnd(const ForcedEnd& end);
   // Both do nothing if there is nothing to drop.
   void Drop(JobDrop drop, const char* reason, JobPort& port);
   void DropRetry(const char* reason, JobPort& port);
