@@ -119,6 +119,16 @@ Json RunToJson(const JobRun* run, bool has_ended) {
   return body;
 }
 
+Json ForcedEndToJson(const ForcedEnd& end) {
+  Json body = Json::object();
+  body["tick"] = TimeToJson(end.tick);
+  body["attempt"] = end.attempt;
+  AddText(body, "cause", end.cause);
+  body["leftovers"] = end.is_of_leftovers;
+  body["killed"] = end.has_killed;
+  return body;
+}
+
 Json DropToJson(const JobDrop& drop) {
   Json body = Json::object();
   body["first_tick"] = TimeToJson(drop.first);
@@ -194,6 +204,9 @@ Json JobToJson(const JobView& job) {
   body["dropped"] = status.dropped;
   Json& drops = body["drops"] = Json::array();
   for (const JobDrop& drop : status.drops) drops.push_back(DropToJson(drop));
+  Json& ends = body["forced_ends"] = Json::array();
+  for (const ForcedEnd& end : status.forced_ends)
+    ends.push_back(ForcedEndToJson(end));
   AddText(body, "conflicting_host",
           status.conflict.has_value() ? status.conflict->host : "");
   body["triggered_at"] = TimeToJson(status.triggered_at);

@@ -84,7 +84,10 @@ std::string HistoryOf(const JobView& job) {
   if (status.current.has_value()) add(*status.current, CellsOfCurrent(job));
   for (const JobRun& run : status.history) add(run, CellsOf(run));
   add_drops_from(absl::InfinitePast());
-  return absl::StrCat(table.ToString(),
+  std::string ends;
+  for (const ForcedEnd& end : status.forced_ends)
+    absl::StrAppend(&ends, end.ToString(), "\n");
+  return absl::StrCat(table.ToString(), ends,
                       status.retry.has_value()
                           ? absl::StrCat("a retry is due at ",
                                          TimeInWords(status.retry->due), "\n")
