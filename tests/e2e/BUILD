@@ -166,6 +166,17 @@ cc_binary(
     ],
 )
 
+# The manual's table of how a run ends, for each way to start one.
+sh_test(
+    name = "run_end_test",
+    srcs = ["run_end_test.py"],
+    data = [
+        "//tests/released:survey.py",
+        "//tools:cachalot",
+        "//tools/docs:scheduled-jobs.md",
+    ],
+)
+
 # No process of a job outlives its lock.
 sh_test(
     name = "job_test",

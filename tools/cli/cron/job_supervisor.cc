@@ -124,10 +124,10 @@ void JobSupervisor::ReadSignals() {
       runs_->NoteWoken();
     } else if (signal == SIGHUP && is_crontab()) {
       loader_.RequestReload();
-    } else if (signal == SIGUSR1 || signal == SIGUSR2 || signal == SIGWINCH) {
-      if (!is_crontab()) runs_->Signal(signal);
-    } else if (signal != SIGPIPE) {
+    } else if (IsStopSignal(signal)) {
       OnEndingSignal(signal);
+    } else if (signal != SIGPIPE && !is_crontab()) {
+      runs_->Signal(signal);
     }
   }
 }
@@ -141,10 +141,7 @@ void JobSupervisor::OnEndingSignal(int signal) {
     Say(absl::StrCat("waiting up to ", absl::FormatDuration(options_.drain),
                      " for current runs; a second signal ends them"));
   }
-  if (options_.drain > absl::ZeroDuration()) return;
-  runs_->Signal(signal);
-  // Otherwise a command that is stopped would sleep through its end.
-  runs_->Signal(SIGCONT);
+  if (options_.drain <= absl::ZeroDuration()) runs_->Signal(signal);
 }
 
 void JobSupervisor::Reload() {
@@ -182,6 +179,8 @@ void JobSupervisor::TakeRunEvents() {
   while (CarryOut()) session_->Write(session_->ReadClock().fast);
   const RunTable::Events events = runs_->Turn();
   for (const auto& [job, text] : events.messages) Report({job, text});
+  for (const auto& [job, end] : events.forced_ends)
+    scheduler_.OnForcedEnd(Now(), job, end);
   for (const auto& [job, result] : events.results) {
     scheduler_.OnRunEnded(Now(), job, result.exit_code, result.end);
     // Another host is to have the job.
@@ -206,13 +205,7 @@ bool JobSupervisor::CarryOut() {
     std::shared_ptr<const JobCommand> command = commands_.at(run.job);
     runs_->Add(std::move(run), std::move(command));
   }
-  for (const EndProcesses& order : out.ends) {
-    // Without a drain, the run has got the signal, and may take its time.
-    if (order.cause != EndProcesses::Cause::kShutdown ||
-        options_.drain > absl::ZeroDuration()) {
-      runs_->End(order);
-    }
-  }
+  for (const EndProcesses& order : out.ends) runs_->End(order);
   const FastInstant now = session_->ReadClock().fast;
   for (auto& [request, body] : out.requests)
     session_->holder().Submit(now, request, std::move(body));

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <atomic>
+#include <bit>
 #include <csignal>
 #include <cstdlib>
 #include <new>
@@ -16,7 +17,6 @@
 #include "engine/types/backup.h"
 #include "io/os/escape.h"
 #include "io/os/forked_child.h"
-#include "tools/base/child_process.h"
 #include "tools/cli/cron/job_environment.h"
 #include "tools/cli/run/job_enclosure.h"
 #include "tools/cli/run/watchdog.h"
@@ -48,9 +48,8 @@ struct RunMemory {
   std::atomic<int64_t> span = 0;  // nanoseconds
   SharedLockEnd loss;
   SharedLockEnd revocation;
-  std::atomic<uint64_t> signals = 0;  // a bit for each that is to be forwarded
-  std::atomic<bool> must_end = false;
-  std::atomic<bool> is_past_limit = false;  // the cause of `must_end`
+  std::atomic<uint64_t> signals = 0;  // a bit for each that is to be passed on
+  std::atomic<uint64_t> ends = 0;     // a bit for each EndCause
   std::atomic<bool> is_detached = false;
 
   // Written by the watchdog, the relay and the command's process.
@@ -58,7 +57,6 @@ struct RunMemory {
   std::atomic<pid_t> proc_pid = 0;
   std::atomic<pid_t> relay_proc_pid = 0;
   std::atomic<bool> was_too_late = false;  // to start the command
-  std::atomic<bool> was_ended_at_limit = false;
   std::atomic<bool> lacks_process = false;
   std::atomic<bool> cannot_execute = false;
 };
@@ -103,11 +101,16 @@ class SupervisorsLock : public WatchedLock {
   std::optional<LockEnd> revocation_;
 };
 
-void ForwardSignals(RunMemory& memory, Watchdog& watchdog) {
-  const uint64_t signals = memory.signals.exchange(0);
-  for (int signal = 1; signal < 64; ++signal) {
-    if (((signals >> signal) & 1) != 0) watchdog.Forward(signal);
+void PassOnOrders(RunMemory& memory, Watchdog& watchdog) {
+  // The signal of a stop is written before its order, and must be seen with it.
+  const uint64_t ends = memory.ends.exchange(0);
+  for (uint64_t bits = memory.signals.exchange(0); bits != 0;
+       bits &= bits - 1) {
+    const int signal = std::countr_zero(bits);
+    IsStopSignal(signal) ? watchdog.Stop(signal) : watchdog.Forward(signal);
   }
+  for (uint64_t bits = ends; bits != 0; bits &= bits - 1)
+    watchdog.End(static_cast<EndCause>(std::countr_zero(bits)));
 }
 
 }  // namespace
@@ -155,9 +158,8 @@ void RunProcess::Signal(int signal) {
   Wake();
 }
 
-void RunProcess::End(EndProcesses::Cause cause) {
-  if (cause == EndProcesses::Cause::kTimeLimit) memory_->is_past_limit = true;
-  memory_->must_end = true;
+void RunProcess::End(EndCause cause) {
+  memory_->ends |= uint64_t{1} << static_cast<int>(cause);
   Wake();
 }
 
@@ -205,19 +207,15 @@ void RunProcess::Start(const Surroundings& surroundings, bool mails) {
   watchdog_ = ProcessId::From(watchdog->pid());
 }
 
-void RunProcess::NoteReaped() { watchdog_.reset(); }
-
-void RunProcess::KillCgroup(const Surroundings& surroundings) const {
+void RunProcess::BeginKilling(const Surroundings& surroundings) {
+  memory_->job.lifecycle.Kill(EndCause::kWatchdogDied);
+  memory_->job.lifecycle.Advance(Watchdog::Now());
   JobCgroup(surroundings.cgroup, CgroupName()).Kill();
 }
 
 void RunProcess::NoteProcessesGone(const Surroundings& surroundings) {
-  JobState& job = memory_->job;
-  if (!job.has_command_ended) {
-    job.wait_status = SIGKILL;
-    job.is_interrupted = true;
-  }
-  job.is_finished = true;
+  memory_->job.lifecycle.OnNoProcessLeft();
+  memory_->job.is_finished = true;
   JobCgroup(surroundings.cgroup, CgroupName()).Remove();
 }
 
@@ -230,13 +228,13 @@ std::optional<RunProcess::Result> RunProcess::TakeResult() {
   if (relay_.has_value()) relay_->Signal(SIGCHLD);
   if (memory_->was_too_late) return Result{JobRun::kInterrupted};
   if (memory_->lacks_process) return kNoProcess;
-  return Result{
-      .exit_code = job.is_timed_out || memory_->was_ended_at_limit
-                       ? JobRun::kTimedOut
-                       : ExitStatus::FromWaitStatus(job.wait_status).value,
-      .end = job.is_lost || job.is_interrupted ? RunEnd::kInterrupted
-                                               : RunEnd::kFinished,
-      .has_executed = !memory_->cannot_execute};
+  return Result{.exit_code = job.lifecycle.exit_code(),
+                .end = job.is_lost ? RunEnd::kInterrupted : job.lifecycle.end(),
+                .has_executed = !memory_->cannot_execute};
+}
+
+std::optional<ForcedEnd> RunProcess::forced_end() const {
+  return memory_->job.lifecycle.Report(run_);
 }
 
 bool RunProcess::is_finished() const { return memory_->job.is_finished; }
@@ -290,13 +288,14 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
   }
   output.Close();
 
+  state.lifecycle =
+      RunLifecycle(Watchdog::Now(),
+                   {.grace = command_->grace, .time_limit = run_.time_limit});
   StreamThread streams;
   Watchdog watchdog({.on_lost = command_->on_lost,
                      .grace = command_->grace,
-                     .limit = Watchdog::LimitAfter(run_.time_limit),
                      .key = kCronPrefix + run_.job,
                      .announces_leftovers = false,
-                     .ends_with_killed_command = true,
                      .cgroup = &enclosure.cgroup()},
                     &state, std::move(tree), &lock, &streams);
   std::optional<ProcessId> parent = ProcessId::From(supervisor);
@@ -304,21 +303,11 @@ int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
     Drain(surroundings.signal_fd);
     if (parent.has_value() && getppid() != supervisor) {
       parent.reset();
-      streams.Post(LeaveStandardStreams);
       // Nobody renews the lock any more.
-      if (!memory_->is_detached) {
-        // The whole group, because the command may be a shell around the work.
-        if (const auto command = state.LiveCommand())
-          command->SignalGroup(SIGKILL);
-        memory_->must_end = true;
-      }
+      if (!memory_->is_detached) watchdog.KillForDeadRunner();
+      streams.Post(LeaveStandardStreams);
     }
-    ForwardSignals(*memory_, watchdog);
-    if (memory_->must_end.exchange(false)) {
-      if (memory_->is_past_limit && !state.has_command_ended)
-        memory_->was_ended_at_limit = true;
-      watchdog.End();
-    }
+    PassOnOrders(*memory_, watchdog);
     watchdog.Turn();
     if (state.is_finished) break;
     if (parent.has_value()) parent->Signal(SIGCHLD);

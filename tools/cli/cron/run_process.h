@@ -3,11 +3,13 @@
 
 #include <sys/types.h>
 
+#include <csignal>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "engine/jobs/forced_end.h"
 #include "engine/jobs/job_port.h"
 #include "io/os/process_id.h"
 #include "io/thin/holder_session.h"
@@ -19,6 +21,11 @@
 namespace cachalot::tools {
 
 struct RunMemory;
+
+inline bool IsStopSignal(int signal) {
+  return signal == SIGTERM || signal == SIGINT || signal == SIGHUP ||
+         signal == SIGQUIT;
+}
 
 // One run of a scheduled job, as its supervisor sees it: a watchdog process,
 // whose child is the command. Each wakes the other with SIGCHLD.
@@ -51,9 +58,8 @@ class RunProcess {
 
   // These may precede Start().
   void NoteLease(const LeaseNotice& notice, HolderSession& session);
-  void Signal(int signal);  // see Watchdog::Forward()
-  // SIGTERM for all processes, and later SIGKILL.
-  void End(EndProcesses::Cause cause);
+  void Signal(int signal);  // stops the run, or is only passed on
+  void End(EndCause cause);
   // The watchdog goes on when its parent has exited, and is woken no more.
   void Detach();
 
@@ -62,14 +68,15 @@ class RunProcess {
   void NoteRelayReaped() { relay_.reset(); }
   // The watchdog has been reaped. Unless is_finished(), it has died, and the
   // supervisor must end the run's processes.
-  void NoteReaped();
-  void KillCgroup(const Surroundings& surroundings) const;
+  void NoteReaped() { watchdog_.reset(); }
+  void BeginKilling(const Surroundings& surroundings);
   void NoteProcessesGone(const Surroundings& surroundings);
 
-  // Once, when the command has ended, and with it all processes that have been
-  // signalled.
+  // Once, when the run is over.
   std::optional<Result> TakeResult();
   bool has_command() const { return !is_result_taken_; }
+  // REQUIRES: is_finished().
+  std::optional<ForcedEnd> forced_end() const;
   // No process is left.
   bool is_finished() const;
   // The run may continue, but needs its lock no more.

@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/strip.h"
+#include "engine/jobs/run_lifecycle.h"
 #include "engine/types/backup.h"
 
 namespace cachalot::tools {
@@ -61,7 +62,7 @@ void RunTable::End(const EndProcesses& order) {
         order.cause == kExit
             ? process.command().leftovers == Leftovers::kEnd
             : order.cause == kHandOver || process.has_command();
-    if (is_meant) process.End(order.cause);
+    if (is_meant) process.End(CauseOf(order));
   }
 }
 
@@ -92,16 +93,19 @@ RunTable::Events RunTable::Turn() {
     auto& [job, run] = *place;
     RunProcess& process = *run.process;
     // Read first, so that the result is there when they are true.
-    const bool is_over =
-        process.is_finished() && !process.watchdog().has_value();
-    const bool is_unlocked = process.is_finished() || process.is_disarmed();
+    const bool is_finished = process.is_finished();
+    const bool is_unlocked = is_finished || process.is_disarmed();
+    if (is_finished && !std::exchange(run.is_finished, true)) {
+      if (const std::optional<ForcedEnd> end = process.forced_end())
+        events_.forced_ends.emplace_back(job, *end);
+    }
     if (const std::optional<RunProcess::Result> result = process.TakeResult())
       events_.results.emplace_back(job, *result);
     if (is_unlocked && std::exchange(run.needs_lock, false)) {
       events_.unused_locks.insert(job);
       events_.has_lost_lock |= process.has_lost_lock();
     }
-    if (is_over) runs_.erase(place);
+    if (is_finished && !process.watchdog().has_value()) runs_.erase(place);
   }
   std::erase_if(events_.unused_locks, [this](const std::string& job) {
     const auto [first, last] = runs_.equal_range(job);
@@ -159,7 +163,7 @@ void RunTable::ReapChildren() {
     run.is_orphaned = !run.process->is_finished();
     if (!run.is_orphaned) continue;
     has_orphans_ = true;
-    run.process->KillCgroup(surroundings_);
+    run.process->BeginKilling(surroundings_);
     events_.messages.emplace_back(
         run.process->run().job,
         "the watchdog of a run has died; killing the run");

@@ -24,6 +24,7 @@ class RunTable {
  public:
   // What the scheduler is to be told, in this order.
   struct Events {
+    std::vector<std::pair<std::string, ForcedEnd>> forced_ends;       // by job
     std::vector<std::pair<std::string, RunProcess::Result>> results;  // by job
     std::set<std::string> unused_locks;
     std::vector<std::pair<std::string, std::string>> messages;  // by job
@@ -55,6 +56,7 @@ class RunTable {
   struct Entry {
     std::shared_ptr<RunProcess> process;
     bool needs_lock = true;
+    bool is_finished = false;
     bool is_orphaned = false;  // its watchdog has died
   };
   using Runs = std::multimap<std::string, Entry>;

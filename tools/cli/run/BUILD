@@ -5,6 +5,7 @@ room(
     deps = [
         "//engine/base",
         "//engine/holder",
+        "//engine/jobs",
         "//engine/types",
         "//io/api",
         "//io/local",

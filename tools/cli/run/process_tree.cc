@@ -15,10 +15,14 @@
 namespace cachalot::tools {
 namespace {
 
-bool HasChildren(idtype_t kind = P_ALL, pid_t id = 0) {
+bool HasChildren() {
   siginfo_t ignored;
-  return waitid(kind, static_cast<id_t>(id), &ignored,
-                WEXITED | WNOHANG | WNOWAIT | __WALL) == 0;
+  return waitid(P_ALL, 0, &ignored, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0;
+}
+
+bool Contains(const std::vector<ProcEntry>& list, const ProcEntry& process) {
+  return absl::c_any_of(
+      list, [&](const ProcEntry& other) { return other.IsSameAs(process); });
 }
 
 }  // namespace
@@ -48,27 +52,6 @@ bool ProcessTree::IsEmpty() const {
                                                : Descendants().empty();
 }
 
-std::set<pid_t> ProcessTree::GroupsOfChildren(pid_t known) const {
-  std::set<pid_t> groups;
-  if (HasChildren(P_PGID, known)) groups.insert(known);
-  // Children come first.
-  Descendants([&groups](ProcEntry& process) {
-    if (process.parent() != getpid()) return false;
-    if (getsid(process.pid()) == getsid(0)) groups.insert(process.group());
-    return true;
-  });
-  groups.erase(getpgrp());
-  return groups;
-}
-
-std::set<pid_t> ProcessTree::ListSession() const {
-  std::set<pid_t> processes;
-  for (const ProcEntry& process : Descendants()) {
-    if (getsid(process.pid()) == getsid(0)) processes.insert(process.pid());
-  }
-  return processes;
-}
-
 void ProcessTree::Survey(absl::FunctionRef<bool(size_t)> is_late) {
   rlimit limit = {};
   getrlimit(RLIMIT_NOFILE, &limit);
@@ -81,16 +64,33 @@ void ProcessTree::Survey(absl::FunctionRef<bool(size_t)> is_late) {
 }
 
 void ProcessTree::Terminate(std::optional<ProcessId> group,
-                            absl::FunctionRef<bool(size_t)> is_late) {
+                            absl::FunctionRef<bool(size_t)> is_late,
+                            int signal) {
   // Listed first, so that what a signal handler starts can do its clean-up.
   Survey(is_late);
-  for (const int signal : {SIGTERM, SIGCONT}) {
-    if (group.has_value()) group->SignalGroup(signal);
+  for (const int next : {signal, SIGCONT}) {
+    if (group.has_value()) group->SignalGroup(next);
     for (const ProcEntry& process : surveyed_) {
       if (group.has_value() && process.group() == group->number()) continue;
-      process.Signal(signal);
+      process.Signal(next);
     }
   }
+}
+
+// The kernel lists adopted orphans after the children that were there before.
+void ProcessTree::MarkOldestBranch() {
+  std::set<pid_t> branch;
+  for (const ProcEntry& process : surveyed_) {
+    if (!branch.empty() && !branch.contains(process.parent())) continue;
+    branch.insert(process.pid());
+    marked_.push_back(process);
+  }
+}
+
+bool ProcessTree::HasMarked() const {
+  return absl::c_any_of(Descendants(), [this](const ProcEntry& process) {
+    return Contains(marked_, process);
+  });
 }
 
 void ProcessTree::Kill(std::optional<ProcessId> group) {
@@ -128,10 +128,7 @@ std::vector<ProcEntry> ProcessTree::Descendants(
     const std::vector<ProcEntry> children =
         lists_children_ ? parent.Children() : by_parent[parent.pid()];
     for (const ProcEntry& child : children) {
-      const auto is_same = [&child](const ProcEntry& other) {
-        return other.IsSameAs(child);
-      };
-      if (absl::c_any_of(outsiders_, is_same) || spared_.contains(child.pid()))
+      if (Contains(outsiders_, child) || spared_.contains(child.pid()))
         continue;
       if (!seen.insert(child.pid()).second) continue;
       goes_on = goes_on && visit(found.emplace_back(child));

@@ -1,6 +1,7 @@
 #ifndef TOOLS_CLI_RUN_PROCESS_TREE_H_
 #define TOOLS_CLI_RUN_PROCESS_TREE_H_
 
+#include <csignal>
 #include <cstddef>
 #include <optional>
 #include <set>
@@ -37,20 +38,19 @@ class ProcessTree {
 
   // A child that has not been reaped still counts.
   bool IsEmpty() const;
-  // The other process groups of this session in which this process has a child.
-  // `known` is found even without /proc.
-  std::set<pid_t> GroupsOfChildren(pid_t known) const;
-  // The processes in this session.
-  std::set<pid_t> ListSession() const;
   // Lists the processes, so that Kill() can stop them at once: while they run,
   // they compete with this process for the processor. `is_late` gets the number
   // found so far, and ends the search by returning true.
   void Survey(absl::FunctionRef<bool(size_t)> is_late);
   size_t surveyed() const { return surveyed_.size(); }
-  // Survey(), and then SIGTERM and SIGCONT to each process once.
+  // Survey(), and then `signal` and SIGCONT to each process once.
   void Terminate(
       std::optional<ProcessId> group,
-      absl::FunctionRef<bool(size_t)> is_late = [](size_t) { return false; });
+      absl::FunctionRef<bool(size_t)> is_late = [](size_t) { return false; },
+      int signal = SIGTERM);
+  // Marks the oldest child and its descendants, as of the last survey.
+  void MarkOldestBranch();
+  bool HasMarked() const;
   // Sends SIGKILL. It can miss a process that is being forked or whose parent
   // is hidden, so the caller must repeat it until the tree is empty.
   void Kill(std::optional<ProcessId> group);
@@ -65,6 +65,7 @@ class ProcessTree {
   std::vector<ProcEntry> outsiders_;
   std::set<pid_t> spared_;
   std::vector<ProcEntry> surveyed_;
+  std::vector<ProcEntry> marked_;
 };
 
 }  // namespace cachalot::tools

@@ -137,7 +137,6 @@ class Command {
   const ProcessTree descendants_;
   JobEnclosure enclosure_{JobCgroup::FindDelegated(),
                           "cachalot-job." + grant_.token.ToString()};
-  std::optional<BeliefInstant> limit_;
   JobState* state_ = nullptr;  // in shared memory
   FileDescriptor signal_fd_;
   // Readable when the watchdog has news in `state_`.
@@ -165,7 +164,12 @@ absl::Status Command::Start() {
     return absl::UnavailableError("the lease expired before it could start");
   }
   signal_fd_ = OpenSignals(kForwarded);
-  limit_ = Watchdog::LimitAfter(arguments_.time_limit);
+  state_->lifecycle =
+      RunLifecycle(Watchdog::Now(),
+                   {.grace = arguments_.grace,
+                    .time_limit = arguments_.time_limit,
+                    .ends_leftovers = arguments_.leftovers == Leftovers::kEnd,
+                    .leaves_leftovers_if_killed = true});
 
   absl::StatusOr<ForkedChild> watchdog = ForkedChild::Start(
       [&]() -> int { BecomeWatchdog(std::move(write_end)); });
@@ -210,8 +214,8 @@ void Command::BecomeWatchdog(FileDescriptor doorbell) {
     pollfd run = {.fd = doorbell.get(), .events = 0, .revents = 0};
     if (poll(&run, 1, 0) > 0) {
       doorbell.Close();
+      watchdog.KillForDeadRunner();
       streams_.Post([] { RedirectToNull(STDERR_FILENO); });
-      watchdog.KillCommand();
     }
     watchdog.Turn();
     if (state_->is_finished) break;
@@ -233,9 +237,7 @@ void Command::BecomeCommand() {
 
 Watchdog::Options Command::WatchdogOptions() const {
   return {.on_lost = arguments_.on_lost,
-          .leftovers = arguments_.leftovers,
           .grace = arguments_.grace,
-          .limit = limit_,
           .key = arguments_.lock.key,
           .is_lost_if_killed = arguments_.lock.delay > absl::ZeroDuration(),
           .cgroup = &enclosure_.cgroup()};
@@ -267,7 +269,8 @@ int Command::AwaitEnd() {
   const bool was_interrupted = WasInterruptedAtTerminal();
   terminal_.TakeFrom(pid_);
   if (state_->is_lost) return static_cast<int>(ExitCode::kLost);
-  if (state_->is_timed_out) return static_cast<int>(ExitCode::kTimedOut);
+  if (state_->lifecycle.is_timed_out())
+    return static_cast<int>(ExitCode::kTimedOut);
   const int status = state_->wait_status;
   if (was_interrupted) EndAsInterrupted(WTERMSIG(status));
   return ExitStatus::FromWaitStatus(status).value;
@@ -304,14 +307,13 @@ void Command::CheckWatchdog() {
   watchdog_.reset();
   if (state_->is_finished) return;
   // No process would be left to watch the leftovers when this one has ended.
-  Watchdog::Options options = WatchdogOptions();
-  options.leftovers = Leftovers::kEnd;
+  state_->lifecycle.EndLeftovers();
   lock_.TakeOver([this] {
     return BeliefInstant{.boottime = state_->end_boottime,
                          .raw = state_->end_raw}
         .Until();
   });
-  own_watchdog_.emplace(std::move(options), state_, descendants_, &lock_,
+  own_watchdog_.emplace(WatchdogOptions(), state_, descendants_, &lock_,
                         &streams_);
 }
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -53,22 +54,28 @@ constexpr absl::Duration LostReleaseTimeout() {
 // ends, because nothing gave it back.
 bool IsGuarded(LossReason reason) { return reason == LossReason::kClosed; }
 
-bool HasPassed(const std::optional<BeliefInstant>& instant) {
-  return instant.has_value() && instant->Until() <= absl::ZeroDuration();
+std::string NameSignal(int number) {
+  if (number == SIGTERM) return "SIGTERM";
+  return number == SIGKILL ? "SIGKILL" : absl::StrCat("signal ", number);
 }
+
+using Phase = RunLifecycle::Phase;
+
+static_assert(RunLifecycle::kSigterm == SIGTERM);
+static_assert(RunLifecycle::kSigkill == SIGKILL);
+static_assert(std::is_trivially_copyable_v<RunLifecycle>);
 
 }  // namespace
 
-std::optional<BeliefInstant> Watchdog::LimitAfter(absl::Duration time_limit) {
-  if (time_limit <= absl::ZeroDuration()) return std::nullopt;
-  // More could overflow.
-  return BeliefInstant::Now() + std::min(time_limit, absl::Hours(1'000'000));
+FastInstant Watchdog::Now() {
+  return FastInstant::FromNanoseconds(BeliefInstant::Now().boottime);
 }
 
 Watchdog::Watchdog(Options options, JobState* state, ProcessTree job,
                    WatchedLock* lock, StreamThread* streams)
     : options_(std::move(options)),
       state_(state),
+      lifecycle_(state->lifecycle),
       job_(std::move(job)),
       lock_(lock),
       streams_(streams),
@@ -81,38 +88,18 @@ Watchdog::Watchdog(Options options, JobState* state, ProcessTree job,
 
 void Watchdog::Turn() {
   Reap();
-  if (job_.IsEmpty()) return Finish();
-  const bool had_killed = state_->has_killed;
+  if (lifecycle_.phase() == Phase::kGone) return Finish();
+  if (lifecycle_.phase() == Phase::kKilling) Send({.number = SIGKILL});
   if (!state_->is_disarmed) {
     lock_->Turn();
     state_->NoteValidity(*lock_);
     Guard();
   }
-  if (HasPassed(options_.limit)) EndAtLimit();
-  if (state_->has_command_ended && options_.ends_with_killed_command)
-    EndIfCommandWasKilled();
-  if (state_->has_command_ended && (state_->is_lost || !FollowInterruption())) {
-    if (state_->is_disarmed && !state_->has_terminated) return Finish();
-    HandleLeftovers();
-    if (!state_->has_terminated && !OutlivesItsShell())
-      state_->has_only_leftovers = true;
-  }
-  if (had_killed || HasPassed(kill_at_)) Kill();
-  if (HasPassed(over_at_) && !state_->is_over) {
-    const std::string key = Escape(options_.key);
-    streams_->Say(
-        state_->has_killed
-            ? absl::StrCat("SIGKILL has not ended all processes under ", key,
-                           "; they may belong to another user")
-            : absl::StrCat("the command has exited; ", key,
-                           " is held until the processes that it started "
-                           "exit (--leftovers end stops them)"));
-    // So that the message precedes the exit of `run`.
-    streams_->Flush(state_->has_killed
-                        ? MessagePatience()
-                        : std::min(MessagePatience(), TimeLeft() / 4));
-    state_->is_over = true;
-  }
+  if (state_->is_disarmed && lifecycle_.phase() == Phase::kLeftovers)
+    return Finish();
+  SendDueSignals();
+  state_->has_only_leftovers = lifecycle_.is_over();
+  AnnounceLingerers();
 }
 
 void Watchdog::Wait(std::vector<pollfd> others) {
@@ -129,10 +116,9 @@ void Watchdog::Wait(std::vector<pollfd> others) {
       wait = std::min(wait, lock_->UntilTurn());
       lock_->AppendPollFds(others);
     }
-    for (const auto& due : {kill_at_, options_.limit,
-                            state_->is_over ? std::nullopt : over_at_}) {
-      if (due.has_value()) left = std::min(left, due->Until());
-    }
+    left = std::min(left, lifecycle_.NextDeadline() - Now());
+    if (over_at_.has_value() && !state_->is_over)
+      left = std::min(left, over_at_->Until());
     // CLOCK_BOOTTIME, by which the timer goes, may be slewed by a tenth: look
     // earlier, and again.
     wait = std::max(std::min(wait, left * 0.9), absl::Milliseconds(1));
@@ -144,11 +130,30 @@ void Watchdog::Wait(std::vector<pollfd> others) {
   poll(others.data(), others.size(), -1);
 }
 
-void Watchdog::KillCommand() {
-  const std::optional<ProcessId> command = state_->LiveCommand();
-  if (!command.has_value()) return;
-  options_.is_lost_if_killed = true;
-  command->Signal(SIGKILL);
+void Watchdog::Stop(int signal) {
+  Reap();
+  const bool begins = lifecycle_.phase() == Phase::kRunning;
+  lifecycle_.Stop(signal);
+  SendDueSignals();
+  if (begins) job_.MarkOldestBranch();
+}
+
+void Watchdog::End(EndCause cause) {
+  Reap();
+  lifecycle_.End(Now(), cause);
+  SendDueSignals();
+}
+
+void Watchdog::KillForDeadRunner() {
+  Reap();
+  if (!state_->has_command_ended) options_.is_lost_if_killed = true;
+  lifecycle_.Kill(EndCause::kRunnerDied);
+  SendDueSignals();
+}
+
+void Watchdog::Forward(int signal) {
+  lifecycle_.NoteForwarded(signal);
+  if (const auto command = state_->LiveCommand()) command->SignalGroup(signal);
 }
 
 void Watchdog::Reap() {
@@ -160,11 +165,16 @@ void Watchdog::Reap() {
       state_->stop_signal = WSTOPSIG(status);
     } else {
       state_->wait_status = status;
-      if (WIFSIGNALED(status) && WTERMSIG(status) == forwarded_)
-        state_->is_interrupted = true;
       state_->has_command_ended = true;
     }
   }
+  if (state_->has_command_ended) {
+    lifecycle_.OnExit(Now(),
+                      ExitStatus::FromWaitStatus(state_->wait_status).value);
+    if (lifecycle_.phase() == Phase::kStopping && !job_.HasMarked())
+      lifecycle_.OnWorkGone(Now());
+  }
+  if (job_.IsEmpty()) lifecycle_.OnNoProcessLeft();
 }
 
 void Watchdog::Guard() {
@@ -201,10 +211,11 @@ void Watchdog::Guard() {
         SayLost(absl::StrCat("sending SIGTERM to the command, and SIGKILL in ",
                              Words(std::min(left, Grace()))));
       }
-      Terminate();
-      // It was taken away: the grace counts from now.
-      if (is_taken) KillAfter(Grace());
-      must_kill = HasPassed(kill_at_) || TimeLeft() <= absl::ZeroDuration();
+      // If it was taken away, the grace counts from now.
+      lifecycle_.End(Now(), EndCause::kLockLost,
+                     is_taken ? Grace() : options_.grace);
+      SendDueSignals();
+      must_kill = TimeLeft() <= absl::ZeroDuration();
       break;
     case OnLost::kKill:
       must_kill |= is_taken;
@@ -212,113 +223,79 @@ void Watchdog::Guard() {
   }
   if (!must_kill || state_->has_killed) return;
   state_->is_lost = true;
-  Kill();
-  SayLost("sending SIGKILL to the command");
+  lifecycle_.Kill(EndCause::kLockLost);
 }
 
-void Watchdog::EndAtLimit() {
-  options_.limit.reset();
-  if (!state_->has_command_ended) state_->is_timed_out = true;
-  if (!state_->has_terminated) {
-    streams_->Say(absl::StrCat(
-        "the job under ", Escape(options_.key),
-        " has reached its time limit; sending SIGTERM, and SIGKILL in ",
-        Words(options_.grace)));
+void Watchdog::SendDueSignals() {
+  while (const auto signal = lifecycle_.Advance(Now())) {
+    Send(*signal);
+    Announce(*signal);
   }
-  End();
 }
 
-void Watchdog::End() {
-  options_.leftovers = Leftovers::kEnd;
-  Terminate();
-  KillAfter(options_.grace);
-}
-
-void Watchdog::Forward(int signal) {
-  if (state_->has_only_leftovers) return;
+void Watchdog::Send(const RunLifecycle::Signal& signal) {
   const std::optional<ProcessId> command = state_->LiveCommand();
-  const bool is_harmless = signal == SIGCONT || signal == SIGWINCH;
-  if (!is_harmless) interrupted_ = job_.ListSession();
-  if (command.has_value()) command->SignalGroup(signal);
-  if (is_harmless) return;
-  forwarded_ = signal;
-  signalled_.clear();
-  if (command.has_value()) signalled_.insert(command->number());
-  if (signal != SIGUSR1 && signal != SIGUSR2) state_->is_interrupted = true;
-}
-
-bool Watchdog::FollowInterruption() {
-  if (!state_->is_interrupted) return false;
-  // A process that a signal handler has left behind has not got the signal.
-  const auto is_in_session = [](pid_t pid) { return getsid(pid) == getsid(0); };
-  if (!interrupted_.empty() &&
-      std::ranges::none_of(interrupted_, is_in_session))
-    return false;
-  // A shell's background commands ignore SIGINT, and nohup's ignore SIGHUP.
-  if (std::exchange(forwarded_, SIGTERM) != SIGTERM) signalled_.clear();
-  const std::set<pid_t> groups = job_.GroupsOfChildren(state_->command);
-  for (const pid_t number : groups) {
-    const std::optional<ProcessId> group = ProcessId::From(number);
-    if (!group.has_value() || !signalled_.insert(number).second) continue;
-    group->SignalGroup(forwarded_);
-    group->SignalGroup(SIGCONT);
+  if (signal.is_for_first_only) {
+    if (command.has_value()) command->Signal(signal.number);
+  } else if (signal.number == SIGKILL) {
+    state_->has_killed = true;
+    options_.cgroup->Kill();
+    job_.Kill(command);
+  } else {
+    job_.Terminate(
+        command, [this](size_t count) { return IsLate(count); }, signal.number);
   }
-  return !groups.empty();
 }
 
-// The orphans of a crash may never end, so only a request to stop counts.
-bool Watchdog::OutlivesItsShell() const {
-  const int status = state_->wait_status;
-  if (state_->is_interrupted || !WIFSIGNALED(status)) return false;
-  const int signal = WTERMSIG(status);
-  const bool is_request = signal == SIGTERM || signal == SIGINT ||
-                          signal == SIGHUP || signal == SIGQUIT;
-  return is_request && !job_.GroupsOfChildren(state_->command).empty();
-}
-
-void Watchdog::EndIfCommandWasKilled() {
-  // A shell passes the signal of its program on as an exit code.
-  const int code = ExitStatus::FromWaitStatus(state_->wait_status).value;
-  if (code != 128 + SIGKILL || state_->is_lost || state_->is_disarmed ||
-      state_->has_terminated || state_->has_only_leftovers ||
-      job_.GroupsOfChildren(state_->command).empty())
+void Watchdog::Announce(const RunLifecycle::Signal& signal) const {
+  const bool kills = signal.number == SIGKILL;
+  if (signal.cause == EndCause::kLockLost) {
+    // Guard() has announced SIGTERM.
+    if (kills) SayLost("sending SIGKILL to the command");
     return;
-  streams_->Say(absl::StrCat("the command under ", Escape(options_.key),
-                             " was killed; sending SIGTERM to the processes "
-                             "that it started, and SIGKILL in ",
-                             Words(options_.grace)));
-  End();
-}
-
-void Watchdog::HandleLeftovers() {
-  if (options_.leftovers == Leftovers::kEnd || state_->is_lost) {
-    Terminate();
-    KillAfter(options_.grace);
-  } else if (!over_at_.has_value() && options_.announces_leftovers) {
-    over_at_ = BeliefInstant::Now() + LeftoverPatience();
   }
-}
-
-void Watchdog::Terminate() {
-  if (!state_->has_terminated.exchange(true)) {
-    job_.Terminate(state_->LiveCommand(),
-                   [this](size_t count) { return IsLate(count); });
+  const std::string job = absl::StrCat("the job under ", Escape(options_.key));
+  const std::string grace =
+      lifecycle_.phase() == Phase::kStopping
+          ? ""
+          : absl::StrCat(", and SIGKILL in ", Words(options_.grace));
+  if (signal.cause == EndCause::kTimeLimit && !kills) {
+    return streams_->Say(absl::StrCat(
+        job, " has reached its time limit; sending SIGTERM", grace));
   }
+  streams_->Say(absl::StrCat("sending ", NameSignal(signal.number), " to ",
+                             signal.is_for_first_only ? "the first process of "
+                             : lifecycle_.is_over()   ? "the leftovers of "
+                                                      : "",
+                             job, kills ? "" : grace, ", because ",
+                             ExplainCause(signal.cause)));
 }
 
-void Watchdog::KillAfter(absl::Duration grace) {
-  if (state_->has_killed || kill_at_.has_value()) return;
-  // No lease is longer, and more could overflow.
-  kill_at_ = BeliefInstant::Now() + std::min(grace, absl::Hours(24));
-  over_at_.reset();
-}
-
-void Watchdog::Kill() {
-  if (!state_->has_killed.exchange(true) || !over_at_.has_value()) {
-    over_at_ = BeliefInstant::Now() + KillPatience();
+// `run` waits neither for leftovers nor for what survives SIGKILL.
+void Watchdog::AnnounceLingerers() {
+  if (std::exchange(phase_, lifecycle_.phase()) != lifecycle_.phase()) {
+    over_at_.reset();
+    if (phase_ == Phase::kKilling)
+      over_at_ = BeliefInstant::Now() + KillPatience();
+    if (phase_ == Phase::kLeftovers && options_.announces_leftovers)
+      over_at_ = BeliefInstant::Now() + LeftoverPatience();
   }
-  options_.cgroup->Kill();
-  job_.Kill(state_->LiveCommand());
+  if (state_->is_over || !over_at_.has_value() ||
+      over_at_->Until() > absl::ZeroDuration())
+    return;
+  const std::string key = Escape(options_.key);
+  streams_->Say(
+      state_->has_killed
+          ? absl::StrCat("SIGKILL has not ended all processes under ", key,
+                         "; they may belong to another user")
+          : absl::StrCat("the command has exited; ", key,
+                         " is held until the processes that it "
+                         "started exit (--leftovers end stops them)"));
+  // So that the message precedes the exit of `run`.
+  streams_->Flush(state_->has_killed
+                      ? MessagePatience()
+                      : std::min(MessagePatience(), TimeLeft() / 4));
+  state_->is_over = true;
 }
 
 void Watchdog::Finish() {

@@ -8,11 +8,11 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/jobs/run_lifecycle.h"
 #include "io/local/client.h"
 #include "io/local/protocol.h"
 #include "io/os/process_id.h"
@@ -62,20 +62,15 @@ struct JobState {
   std::atomic<int> stop_signal = 0;
   std::atomic<bool> has_command_ended = false;
   std::atomic<int> wait_status = 0;
-  // The command has ended, and the watchdog awaits the end of no other process:
-  // those that remain are leftovers.
+  // Only the process that runs the Watchdog changes it. Another may read its
+  // result after `has_only_leftovers`, and all of it after `is_finished`.
+  RunLifecycle lifecycle;
   std::atomic<bool> has_only_leftovers = false;
-  // A signal of Watchdog::Forward() has told the job to end, or has killed the
-  // command.
-  std::atomic<bool> is_interrupted = false;
 
   // The lock was lost, or the job was signalled because it was about to be.
   std::atomic<bool> is_lost = false;
-  // The command ran until its time limit.
-  std::atomic<bool> is_timed_out = false;
   // The job has released the lock, or has been warned of its loss.
   std::atomic<bool> is_disarmed = false;
-  std::atomic<bool> has_terminated = false;
   std::atomic<bool> has_killed = false;
 
   // `run` can exit. Unless `is_finished`, some processes of the job remain.
@@ -85,7 +80,8 @@ struct JobState {
 };
 
 // Ends a job before its lock can pass to another client, and releases the lock
-// when the job has ended. The job is a command and all its descendants.
+// when the job has ended. The job is a command and all its descendants. The
+// RunLifecycle of its JobState decides which signals they get.
 //
 // It must be used in an ancestor of the command. It goes by the local clock, so
 // it works while the agent is stopped, dead or cut off.
@@ -93,21 +89,16 @@ class Watchdog {
  public:
   struct Options {
     OnLost on_lost = OnLost::kTerminate;
-    Leftovers leftovers = Leftovers::kWait;
     absl::Duration grace;
-    std::optional<BeliefInstant> limit;  // the job is ended then
     std::string key;
     // If a signal kills the command, the lock counts as lost, not as released.
     bool is_lost_if_killed = false;
     bool announces_leftovers = true;
-    // If SIGKILL ends the command, its processes are ended too. They may still
-    // do its work, or wait for it for ever.
-    bool ends_with_killed_command = false;
     const JobCgroup* cgroup = nullptr;  // not owned
   };
 
-  // Nothing if `time_limit` is zero.
-  static std::optional<BeliefInstant> LimitAfter(absl::Duration time_limit);
+  // The time for a RunLifecycle.
+  static FastInstant Now();
 
   // The pointers are not owned.
   Watchdog(Options options, JobState* state, ProcessTree job, WatchedLock* lock,
@@ -118,28 +109,21 @@ class Watchdog {
   // Blocks until the next turn is due, or one of `others` has an event. One of
   // them must tell of SIGCHLD.
   void Wait(std::vector<pollfd> others);
-  // Kills the command, because `run` has died.
-  void KillCommand();
-  // SIGTERM for all processes, and SIGKILL when the grace is over.
-  void End();
-  // Passes a signal on to the command's group. The command may be a shell that
-  // dies of it at once, so after an interruption the processes that it leaves
-  // in this session are awaited, and each of their groups gets the signal.
+  // The orders of RunLifecycle.
+  void Stop(int signal);
+  void End(EndCause cause);
+  void KillForDeadRunner();
+  // Passes a signal that is no order on to the command's group.
   void Forward(int signal);
 
  private:
+  // Tells the lifecycle what has ended.
   void Reap();
   void Guard();
-  void EndAtLimit();
-  // Returns whether any interrupted process remains.
-  bool FollowInterruption();
-  // Whether somebody else has signalled the command, and its work goes on.
-  bool OutlivesItsShell() const;
-  void EndIfCommandWasKilled();
-  void HandleLeftovers();
-  void Terminate();
-  void KillAfter(absl::Duration grace);
-  void Kill();
+  void SendDueSignals();
+  void Send(const RunLifecycle::Signal& signal);
+  void Announce(const RunLifecycle::Signal& signal) const;
+  void AnnounceLingerers();
   void Finish();
 
   // Until SIGKILL is due, if the lock is not confirmed again.
@@ -154,16 +138,13 @@ class Watchdog {
 
   Options options_;
   JobState* const state_;
+  RunLifecycle& lifecycle_;  // of `state_`
   ProcessTree job_;
   WatchedLock* const lock_;
   StreamThread* const streams_;
   const FileDescriptor timer_;
   bool is_in_danger_ = false;  // UntilDanger() has passed
-  int forwarded_ = 0;          // the last signal of Forward()
-  std::set<pid_t> signalled_;  // the groups that have got it
-  // The processes at that time. Empty if they are unknown.
-  std::set<pid_t> interrupted_;
-  std::optional<BeliefInstant> kill_at_;
+  RunLifecycle::Phase phase_ = RunLifecycle::Phase::kRunning;  // of `over_at_`
   // When `run` stops waiting for the remaining processes.
   std::optional<BeliefInstant> over_at_;
 };
