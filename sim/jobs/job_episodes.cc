@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/checkers/complaint.h"
+#include "sim/jobs/end_judge.h"
 #include "sim/jobs/job_accounts.h"
 
 namespace cachalot::sim {
@@ -55,7 +56,9 @@ void JobScene::DemandDropped(absl::string_view reason, uint64_t count) {
 
 void JobScene::Audit() {
   if (!stage.StopRunners()) return;
-  if (const Complaint complaint = CheckAccounts(stage, job))
+  const Complaint of_accounts = CheckAccounts(stage, job);
+  if (const Complaint complaint = Either(
+          of_accounts, CheckForcedEnds(stage.judge(), job.name, status())))
     simulation.Complain(Say("the job ", job.name, ": ", *complaint));
 }
 

@@ -19,7 +19,10 @@ namespace cachalot::sim {
 
 // The processes of one run. A watchdog ends them at `valid_until`.
 struct SimulatedRun {
-  RealInstant CommandEnd() const { return std::min(command_end, valid_until); }
+  // When the run is over, so that the next may start.
+  RealInstant CommandEnd() const {
+    return std::min(ends_by_itself ? command_end : end, valid_until);
+  }
   RealInstant End() const { return std::min(end, valid_until); }
   bool HasFailed() const { return exit_code != 0 || valid_until < command_end; }
 
@@ -30,8 +33,11 @@ struct SimulatedRun {
   RealInstant end;  // of its leftovers, too
   RealInstant valid_until;
   int exit_code = 0;
-  bool is_interrupted = false;  // by a stop, before its time limit
+  bool is_interrupted = false;  // by a stop or the loss of its lock
   bool is_timed_out = false;
+  bool ends_by_itself = true;  // its first process does
+  bool is_signalled = false;   // by its watchdog
+  bool is_killed = false;      // likewise
 };
 
 // Checks each run against the earlier ones of its job (engine/jobs/README.md,

@@ -190,13 +190,35 @@ void StopDuringAHandover(JobScene& scene) {
   scene.job.policy.retries = 1;
   scene.job.policy.retry_delay = absl::Milliseconds(100);
   scene.stage.habits() = {.fails = Rate::Percent(100),
-                          .leaves_processes = Rate::Percent(100)};
+                          .leaves_processes = Rate::Percent(100),
+                          .is_killed = Rate::Never()};
   scene.Start(0);
   scene.Start(1);
   if (!scene.RunByTrigger()) return;
   scene.simulation.RunUntil(scene.runs()[0].CommandEnd() +
                             scene.job.policy.retry_delay +
-                            RunnerProcess::kGrace / 2);
+                            SimulatedWatchdog::kGrace / 2);
+  scene.Audit();
+}
+
+// Most runs have a second process, and each runner is stopped during a run.
+void EndRunsInEveryWay(JobScene& scene) {
+  scene.job.policy.time_limit = absl::Milliseconds(300);
+  scene.job.policy.retries = static_cast<uint32_t>(scene.chance.Below(2));
+  scene.job.policy.retry_delay = absl::Milliseconds(20);
+  scene.stage.habits() = {
+      .duration = {absl::Milliseconds(20), absl::Milliseconds(350)},
+      .fails = Rate::Percent(50),
+      .leaves_processes = Rate::Percent(80),
+      .is_killed = Rate::Percent(70)};
+  for (size_t place = 0; place < 4; ++place) {
+    RunnerProcess& runner = scene.Start(place);
+    scene.Wait(2 * JobScene::kInterval);
+    if (!scene.AwaitRun()) return;
+    runner.Stop(absl::Milliseconds(place % 2 * 10));
+    scene.Await("a runner ends with its run", absl::ZeroDuration(),
+                [&runner] { return runner.has_ended(); });
+  }
   scene.Audit();
 }
 
@@ -251,7 +273,7 @@ std::vector<JobEpisode> ListRoutineEpisodes() {
       {"spread", SpreadOverHosts},         {"idle", StayIdle},
       {"conflict", DisagreeWithTheRunner}, {"retirement", Retire},
       {"retry", EditBeforeARetry},         {"handover", StopDuringAHandover},
-      {"tampering", TamperWithTheStatus}};
+      {"tampering", TamperWithTheStatus},  {"ends", EndRunsInEveryWay}};
 }
 
 }  // namespace cachalot::sim

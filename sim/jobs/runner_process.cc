@@ -7,11 +7,6 @@
 #include "absl/algorithm/container.h"
 
 namespace cachalot::sim {
-namespace {
-
-constexpr int kTerminated = 143;
-
-}  // namespace
 
 RunnerProcess::RunnerProcess(const Shared& shared, std::string host,
                              const ApplicationOptions& options, Chance chance)
@@ -26,9 +21,10 @@ RunnerProcess::RunnerProcess(const Shared& shared, std::string host,
 }
 
 RunnerProcess::~RunnerProcess() {
-  for (const Live& live : live_)
-    live.run->valid_until =
-        std::min(live.run->valid_until, shared_.world.now());
+  for (Live& live : live_) {
+    live.watchdog.KillForDeadRunner(shared_.world.now());
+    Check(live);
+  }
   shared_.clients.Kill(shared_.world, id_);
 }
 
@@ -50,6 +46,9 @@ void RunnerProcess::Configure(const std::vector<JobOptions>& jobs) {
 
 void RunnerProcess::Stop(absl::Duration drain) {
   scheduler_.Stop(Now(), drain);
+  if (drain == absl::ZeroDuration()) {
+    for (Live& live : live_) live.watchdog.Stop(shared_.world.now());
+  }
   Wake();
 }
 
@@ -81,10 +80,13 @@ void RunnerProcess::Hear(const Notice& notice) {
   for (const StartRun& order : std::exchange(scheduler_.output().starts, {}))
     Start(order);
   for (Live& live : live_) {
-    if (live.run->order.token != change.token) continue;
-    if (live.run->valid_until > shared_.world.now())
-      live.run->valid_until = valid_until;
-    if (change.reason != LossReason::kNone) End(live);
+    SimulatedRun& run = live.watchdog.run();
+    if (run.order.token != change.token) continue;
+    const RealInstant now = shared_.world.now();
+    live.watchdog.AdvanceTo(now);
+    if (run.valid_until > now) run.valid_until = std::max(valid_until, now);
+    if (change.reason != LossReason::kNone)
+      live.watchdog.End(now, EndCause::kLockLost);
   }
   scheduler_.OnNotice(Now(), change);
 }
@@ -102,24 +104,19 @@ void RunnerProcess::RunTurn() {
   scheduler_.OnTime(Now());
   scheduler_.CheckInvariants();
   CarryOut();
-  for (const Live& live : live_) {
-    const absl::Duration limit = policies_.at(live.run->order.job).time_limit;
-    if (limit > absl::ZeroDuration() && !live.is_reported &&
-        !live.is_told_to_end &&
-        now > live.run->start + limit + absl::Milliseconds(5)) {
-      shared_.judge.Complain(shared_.world, HostId(1),
-                             "a run exceeds its time limit");
-    }
-  }
 }
 
 RealInstant RunnerProcess::due() const {
   if (has_news_) return shared_.world.now();
   RealInstant due = When(scheduler_.NextDeadline());
   if (!late_answers_.empty()) due = std::min(due, late_answers_.begin()->first);
-  for (const Live& live : live_)
-    due = std::min(due,
-                   live.is_reported ? live.run->End() : live.run->CommandEnd());
+  for (const Live& live : live_) {
+    // An order or a notice may have found the run over.
+    if (live.watchdog.lifecycle().phase() == RunLifecycle::Phase::kGone ||
+        live.watchdog.lifecycle().is_over() != live.is_reported)
+      return shared_.world.now();
+    due = std::min(due, live.watchdog.due());
+  }
   return std::max(due, shared_.world.now());
 }
 
@@ -128,17 +125,13 @@ void RunnerProcess::CarryOut() {
   for (const JobMessage& message : out.messages)
     shared_.jobs.NoteMessage(message);
   for (const StartRun& order : out.starts) Start(order);
-  for (const auto& [job, cause] : out.ends) {
-    const bool ends_all = cause == EndProcesses::Cause::kHandOver ||
-                          cause == EndProcesses::Cause::kExit;
+  for (const EndProcesses& order : out.ends) {
+    const bool ends_all = order.cause == EndProcesses::Cause::kHandOver ||
+                          order.cause == EndProcesses::Cause::kExit;
     for (Live& live : live_) {
-      if (live.run->order.job != job || (!ends_all && live.is_reported))
-        continue;
-      if (!ends_all) {
-        live.run->is_interrupted = cause == EndProcesses::Cause::kShutdown;
-        live.run->is_timed_out = cause == EndProcesses::Cause::kTimeLimit;
-      }
-      End(live);
+      if (live.watchdog.run().order.job == order.job &&
+          (ends_all || !live.is_reported))
+        live.watchdog.End(shared_.world.now(), CauseOf(order));
     }
   }
   for (auto& [request, body] : out.requests) Submit(request, std::move(body));
@@ -178,40 +171,51 @@ void RunnerProcess::Start(const StartRun& order) {
     run.end =
         run.end + chance_.Between(absl::Milliseconds(1), absl::Seconds(30));
   if (chance_.Happens(habits.fails) || !can_start_) run.exit_code = 1;
+  if (run.exit_code != 0 && can_start_ && chance_.Happens(habits.is_killed)) {
+    run.exit_code = chance_.Pick(std::vector{143, 137, 124});
+    run.ends_by_itself = false;
+  }
+  // Some processes need longer than the grace, and some daemons never exit.
+  SimulatedWatchdog::Processes processes = {
+      chance_.Between(absl::Milliseconds(1), absl::Milliseconds(80)),
+      chance_.Between(absl::Milliseconds(30), absl::Milliseconds(80)),
+      chance_.Happens(Rate::Percent(50))};
+  if (processes.is_daemon && chance_.Happens(Rate::Percent(50)))
+    processes.second_delay = absl::InfiniteDuration();
   if (const Complaint complaint =
           shared_.jobs.Check(run, policies_.at(order.job)))
     shared_.judge.Complain(shared_.world, HostId(1), *complaint);
-  live_.push_back({&shared_.jobs.Add(run)});
+  live_.push_back(
+      {SimulatedWatchdog(&shared_.jobs.Add(run), clock_, processes)});
 }
 
-void RunnerProcess::End(Live& live) {
-  live.is_told_to_end = true;
-  SimulatedRun& run = *live.run;
-  const RealInstant by = shared_.world.now() + kGrace;
-  // A run that obeys at once counts as failed, too.
-  if (run.CommandEnd() > shared_.world.now()) run.exit_code = kTerminated;
-  run.command_end = std::min(run.command_end, by);
-  run.end = std::min(run.end, by);
+void RunnerProcess::Check(const Live& live) const {
+  if (const Complaint complaint = live.watchdog.Check())
+    shared_.judge.Complain(shared_.world, HostId(1), *complaint);
 }
 
 void RunnerProcess::ReportEnds() {
-  const RealInstant now = shared_.world.now();
+  const auto is_gone = [](const Live& live) {
+    return live.watchdog.lifecycle().phase() == RunLifecycle::Phase::kGone;
+  };
   std::set<std::string> unused;
   for (Live& live : live_) {
-    const SimulatedRun& run = *live.run;
-    if (run.CommandEnd() <= now && !std::exchange(live.is_reported, true)) {
-      scheduler_.OnRunEnded(
-          Now(), run.order.job,
-          run.valid_until < run.command_end ? kTerminated : run.exit_code,
-          run.valid_until < run.command_end ? RunEnd::kInterrupted
-          : can_start_                      ? RunEnd::kFinished
-                                            : RunEnd::kNotStarted);
+    live.watchdog.AdvanceTo(shared_.world.now());
+    const StartRun& order = live.watchdog.run().order;
+    const RunLifecycle& lifecycle = live.watchdog.lifecycle();
+    if (is_gone(live)) {
+      Check(live);
+      if (const std::optional<ForcedEnd> end = lifecycle.Report(order))
+        scheduler_.OnForcedEnd(Now(), order.job, *end);
+      unused.insert(order.job);
     }
-    if (run.End() <= now) unused.insert(run.order.job);
+    if (lifecycle.is_over() && !std::exchange(live.is_reported, true)) {
+      scheduler_.OnRunEnded(Now(), order.job, lifecycle.exit_code(),
+                            can_start_ ? lifecycle.end() : RunEnd::kNotStarted);
+    }
   }
-  std::erase_if(live_,
-                [now](const Live& live) { return live.run->End() <= now; });
-  for (const Live& live : live_) unused.erase(live.run->order.job);
+  std::erase_if(live_, is_gone);
+  for (const Live& live : live_) unused.erase(live.watchdog.run().order.job);
   for (const std::string& job : unused) scheduler_.OnLockUnused(Now(), job);
 }
 

@@ -13,6 +13,7 @@
 #include "engine/jobs/scheduler.h"
 #include "sim/agents/client_world.h"
 #include "sim/jobs/job_judge.h"
+#include "sim/jobs/simulated_watchdog.h"
 #include "sim/world/chance.h"
 
 namespace cachalot::sim {
@@ -22,6 +23,8 @@ struct RunHabits {
   Delay duration = {absl::Milliseconds(1), absl::Milliseconds(30)};
   Rate fails = Rate::Percent(30);
   Rate leaves_processes = Rate::Percent(15);
+  // Of the runs that fail: a signal or a timeout ends their first process.
+  Rate is_killed = Rate::Percent(40);
 };
 
 // A fault of one kind of request, which no fault of a connection singles out.
@@ -31,11 +34,10 @@ struct Obstacle {
   absl::Duration answer_delay = absl::Milliseconds(1);
 };
 
-// One `cachalot crontab`: the real Scheduler over the real LeaseHolder.
+// One `cachalot crontab`: the real Scheduler over the real LeaseHolder, and a
+// real RunLifecycle for each run.
 class RunnerProcess : private Application::Program {
  public:
-  // How long processes take to end when they are told to.
-  static constexpr absl::Duration kGrace = absl::Milliseconds(50);
   // So that no clock is set to before 1970.
   static constexpr absl::Duration kWallLead = absl::Hours(240);
 
@@ -72,9 +74,8 @@ class RunnerProcess : private Application::Program {
 
  private:
   struct Live {
-    SimulatedRun* run = nullptr;
+    SimulatedWatchdog watchdog;
     bool is_reported = false;
-    bool is_told_to_end = false;
   };
   struct Sent {
     RequestId request;  // the scheduler's
@@ -87,7 +88,7 @@ class RunnerProcess : private Application::Program {
   void CarryOut();
   void Submit(RequestId request, Request&& body);
   void Start(const StartRun& order);
-  void End(Live& live);
+  void Check(const Live& live) const;
   void ReportEnds();
   void Wake();
   JobTime Now() const;

@@ -124,6 +124,14 @@ mutants(
                 "job_moves_beside_its_leftovers",
                 "scheduler_records_no_tick",
             ],
+            "//engine/jobs:run_lifecycle.cc": [
+                "end_of_leftovers_not_reported",
+                "ended_run_gets_no_sigkill",
+                "failed_run_loses_its_leftovers",
+                "killed_run_leaves_leftovers",
+                "run_outlives_its_runner",
+                "stopped_run_gets_only_the_grace",
+            ],
             "//engine/jobs:scheduled_job.cc": ["stepped_clock_is_trusted"],
             "//engine/jobs:status_keeper.cc": ["resume_runs_retired_ticks"],
             "//engine/lifecycle:departure.cc": [
