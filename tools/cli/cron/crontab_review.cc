@@ -16,7 +16,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/jobs/cron_schedule.h"
 #include "tools/cli/cron/account.h"
-#include "tools/cli/cron/job_environment.h"
+#include "tools/cli/cron/host_programs.h"
 #include "tools/cli/cron/job_mail.h"
 
 namespace cachalot::tools {

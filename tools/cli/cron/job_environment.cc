@@ -9,19 +9,17 @@
 #include <cstdlib>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "io/os/file_bytes.h"
 #include "tools/cli/client/ask.h"
 #include "tools/cli/cron/account.h"
+#include "tools/cli/cron/host_programs.h"
 #include "tools/cli/run/job_process.h"
 
 namespace cachalot::tools {
 namespace {
-
-constexpr char kCronPath[] = "/usr/bin:/bin";
 
 // What an isolated job keeps of the environment: its run and its agent, but not
 // the runner's certificate.
@@ -53,22 +51,6 @@ void ResetSignals() {
 }
 
 }  // namespace
-
-std::string DefaultPath(CrontabFormat format) {
-  const std::string own = Environment("PATH");
-  return format == CrontabFormat::kUnstated && !own.empty() ? own : kCronPath;
-}
-
-std::string FindProgram(const std::string& name, const std::string& folders) {
-  if (absl::StrContains(name, '/'))
-    return access(name.c_str(), X_OK) == 0 ? name : "";
-  for (const absl::string_view folder :
-       absl::StrSplit(folders, ':', absl::SkipEmpty())) {
-    std::string path = absl::StrCat(folder, "/", name);
-    if (access(path.c_str(), X_OK) == 0) return path;
-  }
-  return "";
-}
 
 absl::Status EnterAccount(const std::string& user, CrontabFormat format) {
   ResetSignals();

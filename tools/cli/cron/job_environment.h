@@ -8,13 +8,6 @@
 
 namespace cachalot::tools {
 
-// The PATH of a job that sets none.
-std::string DefaultPath(CrontabFormat format);
-
-// The path of a program, as a shell finds it in `folders`. Empty if there is
-// none.
-std::string FindProgram(const std::string& name, const std::string& folders);
-
 // Gives this process the user, the variables and the signals that cron(8) gives
 // a job, but not the variables of its file. Errors: those of Account.
 absl::Status EnterAccount(const std::string& user, CrontabFormat format);

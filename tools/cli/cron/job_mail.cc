@@ -17,6 +17,7 @@
 #include "io/recipes/host_name.h"
 #include "tools/base/child_process.h"
 #include "tools/cli/client/ask.h"
+#include "tools/cli/cron/host_programs.h"
 #include "tools/cli/cron/job_environment.h"
 #include "tools/cli/run/job_process.h"
 
@@ -52,10 +53,6 @@ std::vector<std::string> ParseAddresses(absl::string_view list) {
       return {};
   }
   return addresses;
-}
-
-std::string FindMailer() {
-  return FindProgram("sendmail", Environment("PATH") + ":/usr/sbin:/usr/lib");
 }
 
 bool JobMail::IsWanted(const JobCommand& command) {

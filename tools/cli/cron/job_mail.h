@@ -16,9 +16,6 @@ namespace cachalot::tools {
 // could take for more than an address.
 std::vector<std::string> ParseAddresses(absl::string_view list);
 
-// The machine's sendmail, which no crontab chooses. Empty if there is none.
-std::string FindMailer();
-
 // The output of a run, on its way to the addresses of MAILTO.
 class JobMail {
  public:
