@@ -89,9 +89,8 @@ absl::StatusOr<CronSchedule> CronSchedule::Parse(absl::string_view text,
   };
   CronSchedule schedule;
   schedule.zone_ = zone;
-  schedule.text_ = std::string(absl::StripAsciiWhitespace(text));
-  const std::string lower =
-      absl::AsciiStrToLower(absl::StripAsciiWhitespace(text));
+  schedule.text_ = WithPlainSpaces(StripSpaces(text));
+  const std::string lower = absl::AsciiStrToLower(schedule.text_);
   absl::string_view rest = lower;
   if (absl::ConsumePrefix(&rest, "@every")) {
     const absl::Duration every =

@@ -10,11 +10,14 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/base/typed_duration.h"
+#include "engine/jobs/field_text.h"
 
 namespace cachalot::tools {
 namespace {
 
 constexpr char kBlanks[] = " \t";
+// Each word makes the duration be parsed again, so its length needs a limit.
+constexpr size_t kDurationBytesMax = 1000;
 
 constexpr absl::string_view kTitlePrefixes[] = {
     "Ansible:", "Puppet Name:", "Chef Name:"};
@@ -34,20 +37,9 @@ std::optional<std::vector<std::string>> ParseDirective(absl::string_view line) {
 }
 
 absl::string_view Unquote(absl::string_view text) {
-  text = absl::StripAsciiWhitespace(text);
   const bool is_quoted = text.size() >= 2 && text.front() == text.back() &&
                          (text.front() == '"' || text.front() == '\'');
   return is_quoted ? text.substr(1, text.size() - 2) : text;
-}
-
-// False if `line` is no assignment.
-bool ParseVariable(absl::string_view line, std::string& name,
-                   std::string& value) {
-  const size_t equals = line.find('=');
-  if (equals == absl::string_view::npos) return false;
-  name = absl::StrCat(Unquote(line.substr(0, equals)));
-  value = absl::StrCat(Unquote(line.substr(equals + 1)));
-  return !name.empty() && name.find_first_of(kBlanks) == std::string::npos;
 }
 
 std::string TakeSchedule(absl::string_view& line) {
@@ -57,7 +49,9 @@ std::string TakeSchedule(absl::string_view& line) {
     // As in "@every 5 minutes" and "@every 1h 30m".
     for (absl::string_view rest = line; !rest.empty(); line = rest) {
       const std::string longer = absl::StrCat(duration, " ", TakeWord(rest));
-      if (rest.empty() || !ParseTypedDuration(longer).has_value()) break;
+      if (rest.empty() || longer.size() > kDurationBytesMax ||
+          !ParseTypedDuration(longer).has_value())
+        break;
       duration = longer;
     }
     return absl::StrCat(schedule, " ", duration);
@@ -90,19 +84,20 @@ void SplitAtPercent(absl::string_view text, CrontabFormat format,
 }
 
 // Empty if there is none.
-std::string ParseJob(absl::string_view line, CrontabFormat format,
+std::string ParseJob(absl::string_view text, CrontabFormat format,
                      Crontab::Job& job) {
-  const size_t length = line.size();
+  const std::string masked = MaskSpaces(text);
+  absl::string_view line = masked;
   // cronie does not log a job with this prefix.
   absl::ConsumePrefix(&line, "-");
   if (absl::StartsWith(line, "export ") && absl::StrContains(line, '='))
     return "a crontab has no \"export\"; write NAME=VALUE";
   job.schedule = TakeSchedule(line);
-  job.column += length - line.size();
+  job.column += text.size() - line.size();
   absl::string_view command = line;
   if (format == CrontabFormat::kSystem)
     job.user = absl::StrCat(TakeWord(command));
-  SplitAtPercent(command, format, job);
+  SplitAtPercent(text.substr(text.size() - command.size()), format, job);
   if (absl::EqualsIgnoreCase(job.schedule, "@reboot")) {
     return "@reboot concerns one machine; leave the line to cron(8), or run a "
            "service under `cachalot elect`";
@@ -167,6 +162,20 @@ void AddJob(absl::string_view line, CrontabFormat format,
 
 }  // namespace
 
+std::optional<AssignmentText> ParseAssignment(absl::string_view line) {
+  const size_t equals = line.find('=');
+  if (equals == absl::string_view::npos) return std::nullopt;
+  const absl::string_view name = Unquote(StripSpaces(line.substr(0, equals)));
+  if (name.empty() ||
+      MaskSpaces(name).find_first_of(kBlanks) != std::string::npos)
+    return std::nullopt;
+  return AssignmentText{name, StripSpaces(line.substr(equals + 1))};
+}
+
+bool IsPlainLine(absl::string_view line) {
+  return !absl::StrContains(line, '\0') && !absl::StrContains(line, '\r');
+}
+
 absl::string_view TakeWord(absl::string_view& text) {
   const absl::string_view word = text.substr(0, text.find_first_of(kBlanks));
   text = absl::StripLeadingAsciiWhitespace(text.substr(word.size()));
@@ -187,18 +196,22 @@ Crontab Crontab::Parse(absl::string_view text, CrontabFormat format) {
   JobHeading heading;
   size_t number = 0;
   for (const absl::string_view whole : absl::StrSplit(text, '\n')) {
+    const absl::string_view line = StripSpaces(whole);
+    const std::optional<AssignmentText> set = ParseAssignment(line);
     Variable variable = {.line = ++number};
-    const absl::string_view line = absl::StripAsciiWhitespace(whole);
-    if (line.find_first_of(absl::string_view("\0\r", 2)) !=
-        absl::string_view::npos) {
+    if (set.has_value()) {
+      variable.name = std::string(set->name);
+      variable.value = std::string(Unquote(set->value));
+    }
+    if (!IsPlainLine(line)) {
       crontab.problems.push_back({number,
                                   "the line has a zero byte or a lone carriage "
                                   "return; save the file as plain text"});
     } else if (line.empty()) {
       continue;
     } else if (line.front() == '#') {
-      heading.Read(number, line);
-    } else if (!ParseVariable(line, variable.name, variable.value)) {
+      heading.Read(number, WithPlainSpaces(line));
+    } else if (!set.has_value()) {
       const auto column = static_cast<size_t>(line.data() - whole.data());
       AddJob(line, format, std::exchange(heading, {}),
              {.line = number, .column = column, .variables = above}, crontab);

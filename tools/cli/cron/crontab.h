@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,7 +21,8 @@ enum class CrontabFormat : uint8_t {
 };
 
 // The syntax of crontab(5), in which the comment "# cachalot: NAME [OPTIONS]"
-// names the job of the next line.
+// names the job of the next line. What looks like a space is read as one,
+// except within a command or a value.
 struct Crontab {
   struct Job {
     size_t line = 0;    // from 1
@@ -55,6 +57,16 @@ struct Crontab {
   std::vector<Problem> problems;
 };
 
+// The two sides of NAME=VALUE, without the blanks around them.
+struct AssignmentText {
+  absl::string_view name;
+  absl::string_view value;  // with its quotes
+};
+
+// Nothing if `line` is no assignment. The result borrows `line`.
+std::optional<AssignmentText> ParseAssignment(absl::string_view line);
+// Whether it has neither a zero byte nor a carriage return.
+bool IsPlainLine(absl::string_view line);
 // Removes the first word of `text`, and the blanks after it.
 absl::string_view TakeWord(absl::string_view& text);
 // Whether a user could have this name.

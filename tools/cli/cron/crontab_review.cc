@@ -15,6 +15,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/jobs/cron_schedule.h"
+#include "engine/jobs/field_text.h"
+#include "io/os/escape.h"
 #include "tools/cli/cron/account.h"
 #include "tools/cli/cron/host_programs.h"
 #include "tools/cli/cron/job_mail.h"
@@ -77,11 +79,15 @@ class CrontabReview {
   std::vector<Crontab::Problem> Run() && {
     for (const Crontab::Variable& variable : crontab_.variables) {
       line_ = variable.line;
+      CheckName(variable.name);
+      CheckSpaces("value", variable.value);
       CheckValue(variable.value);
       if (!variable.value.empty()) CheckSetting(variable.name, variable.value);
     }
     for (const Crontab::Job& job : crontab_.jobs) {
       line_ = job.line;
+      CheckName(job.name);
+      CheckSpaces("command", job.command);
       CheckSchedule(job);
       CheckZone(job);
       CheckUser(job);
@@ -102,6 +108,23 @@ class CrontabReview {
  private:
   void Warn(const auto&... words) {
     warnings_.push_back({line_, absl::StrCat("warning: ", words...)});
+  }
+
+  void CheckName(const std::string& name) {
+    if (EscapeUnprintable(name) != name)
+      Warn("the name ", Escape(name),
+           " has an invisible character; type the name again");
+  }
+
+  // The character stays, because it may be part of a file's name or a message.
+  void CheckSpaces(absl::string_view part, const std::string& text) {
+    const std::string masked = MaskSpaces(text);
+    const auto at = static_cast<size_t>(absl::c_mismatch(text, masked).first -
+                                        text.begin());
+    if (at == text.size()) return;
+    Warn("the ", part,
+         " has a character that only looks like a space, at byte ", at + 1,
+         "; if it is to separate words, type a space in its place");
   }
 
   void CheckValue(absl::string_view value) {

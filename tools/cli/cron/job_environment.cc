@@ -8,13 +8,10 @@
 #include <csignal>
 #include <cstdlib>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "io/os/file_bytes.h"
 #include "tools/cli/client/ask.h"
 #include "tools/cli/cron/account.h"
+#include "tools/cli/cron/environment_file.h"
 #include "tools/cli/cron/host_programs.h"
 #include "tools/cli/run/job_process.h"
 
@@ -27,20 +24,9 @@ constexpr const char* kRunVariables[] = {
     "CACHALOT_AGENT", "CACHALOT_AGENT_USER", "CACHALOT_ATTEMPT",
     "CACHALOT_KEY",   "CACHALOT_TICK",       "CACHALOT_TOKEN"};
 
-// As pam_env(8) reads it, for which "#" begins a comment even within quotes.
 void ReadEnvironmentFile(const char* path, Variables& variables) {
-  const std::string text = ReadSmallFile(path, "the environment").value_or("");
-  std::string assignments;
-  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
-    absl::StrAppend(&assignments,
-                    absl::StripPrefix(absl::StripAsciiWhitespace(
-                                          line.substr(0, line.find('#'))),
-                                      "export "),
-                    "\n");
-  }
-  for (const Crontab::Variable& variable :
-       Crontab::Parse(assignments).variables)
-    variables[variable.name] = variable.value;
+  ApplyEnvironmentFile(ReadSmallFile(path, "the environment").value_or(""),
+                       variables);
 }
 
 void ResetSignals() {

@@ -53,6 +53,12 @@ TEST(CrontabTest, ReadsAFileAsPeopleKeepIt) {
   }
 }
 
+TEST(CrontabTest, ReadsTheNoBreakSpaceOfLatin1ButNotAPartOfALetter) {
+  const Crontab::Job job = ParseOnlyJob("\xa0@daily\xa0\xa0voil\xc3\xa0");
+  EXPECT_EQ(job.schedule, "@daily");
+  EXPECT_EQ(job.command, "voil\xc3\xa0");
+}
+
 TEST(CrontabTest, APercentSignBeginsTheInput) {
   const Crontab::Job job =
       ParseOnlyJob(R"x(@daily mail -s "$(date +\%F\n)" joe%Joe,%%100\%)x");
