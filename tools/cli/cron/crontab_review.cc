@@ -19,7 +19,7 @@
 #include "io/os/escape.h"
 #include "tools/cli/cron/account.h"
 #include "tools/cli/cron/host_programs.h"
-#include "tools/cli/cron/job_mail.h"
+#include "tools/cli/cron/mail_message.h"
 
 namespace cachalot::tools {
 namespace {
