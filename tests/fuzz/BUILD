@@ -6,9 +6,16 @@ load(":fuzz.bzl", "fuzz_target")
 # and X_fuzz_test, which runs generated inputs and replays findings.
 
 room(
+    name = "target",
+    srcs = [],
+    hdrs = ["corpus.h"],
+)
+
+room(
     name = "testing",
     exclude = [
         "*_fuzz.cc",
+        "corpus.h",
         "corpus_main.cc",
         "take_input.cc",
     ],
@@ -33,7 +40,7 @@ room(
     srcs = ["take_input.cc"],
     hdrs = [],
     alwayslink = True,
-    deps = [":testing"],
+    deps = [":target"],
 )
 
 room(
@@ -41,7 +48,7 @@ room(
     srcs = ["corpus_main.cc"],
     hdrs = [],
     alwayslink = True,
-    deps = [":testing"],
+    deps = [":target"],
 )
 
 joined_tests(
@@ -84,6 +91,17 @@ fuzz_target(
         "//engine/base",
         "//tools/base:flags",
         "//tools/cli/agent",
+    ],
+)
+
+fuzz_target(
+    name = "crontab_fuzz",
+    data = ["crontab_corpus.txt"],
+    helpers = ":target",
+    deps = [
+        "//engine/base",
+        "//engine/jobs",
+        "//tools/cli/cron:readers",
     ],
 )
 

@@ -2,18 +2,20 @@
 
 load("//tools/build:room.bzl", "room")
 
-def fuzz_target(name, deps):
+def fuzz_target(name, deps, data = [], helpers = ":testing"):
     """NAME for libFuzzer, and NAME_test, which runs the corpus.
 
     Args:
       name: NAME.cc defines a FuzzTarget.
-      deps: what the files include, besides Abseil and :testing.
+      deps: what the files include, besides Abseil and `helpers`.
+      data: what its corpus is read from.
+      helpers: :testing, or :target if it needs only corpus.h.
     """
     room(
         name = name + "_body",
         srcs = [name + ".cc"],
         hdrs = [],
-        deps = deps + [":testing"],
+        deps = deps + depset([":target", helpers]).to_list(),
         is_part = True,
         alwayslink = True,
     )
@@ -21,6 +23,7 @@ def fuzz_target(name, deps):
         name = name + "_test",
         srcs = [":corpus"],
         args = [name],
+        data = data,
     )
 
     # --config=fuzz compiles each source alone, so the room has its own object.

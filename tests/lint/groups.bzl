@@ -50,6 +50,7 @@ TIDY_GROUPS = {
         "//tools/cli:cachalot_main",
         "//tools/cli/client:client",
         "//tools/cli/cron:cron",
+        "//tools/cli/cron:readers",
         "//tools/cli/run:run",
         "//tools/examples:demo_main",
         "//tools/http:http",

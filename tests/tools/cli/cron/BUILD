@@ -2,5 +2,9 @@ load("//tools/build:room_tests.bzl", "room_tests")
 
 room_tests(
     name = "tests",
-    deps = ["//tools/cli/cron"],
+    deps = [
+        "//engine/jobs",
+        "//tools/cli/cron",
+        "//tools/cli/cron:readers",
+    ],
 )
