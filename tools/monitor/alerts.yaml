@@ -135,6 +135,13 @@ groups:
         annotations:
           summary: "A run of the scheduled job {{ $labels.cron_job }} takes longer than expected"
           action: "`cachalot jobs` names its host. If it hangs, end it there, and give the job a --time-limit. If it is normal, set --alert-after."
+      - alert: CachalotCrontabRefused
+        expr: max by (job, runner_host, file) (cachalot_cron_file_refused) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.runner_host }} has refused the crontab {{ $labels.file }}"
+          action: "The log of cachalot-crontab on that host names the problem. Correct the file, and reload the unit."
       - alert: CachalotJobsUnreadable
         expr: max by (job) (cachalot_cron_up) == 0
         for: 10m

@@ -108,4 +108,13 @@ std::string FormatJobMetrics(const std::vector<JobView>* jobs, bool has_more) {
   return head.text() + metrics.text();
 }
 
+std::string FormatRefusedFiles(const std::vector<RefusedFile>& files) {
+  MetricsText text;
+  text.Begin("cachalot_cron_file_refused",
+             "1 for each crontab file that a runner has refused.", "gauge");
+  for (const RefusedFile& file : files)
+    text.Add({{"runner_host", file.host}, {"file", file.path}}, 1);
+  return text.text();
+}
+
 }  // namespace cachalot::tools

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/jobs/refused_file.h"
 #include "tools/monitor/job_view.h"
 
 namespace cachalot::tools {
@@ -13,6 +14,9 @@ namespace cachalot::tools {
 // read.
 std::string FormatJobMetrics(const std::vector<JobView>* jobs,
                              bool has_more = false);
+
+// The metric of the crontab files that runners have refused.
+std::string FormatRefusedFiles(const std::vector<RefusedFile>& files);
 
 }  // namespace cachalot::tools
 

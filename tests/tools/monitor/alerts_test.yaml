@@ -105,6 +105,23 @@ tests:
               action: "`cachalot status` there names the file. Restore what is needed, and then remove it."
       - {alertname: CachalotValuesOrphaned, eval_time: 10h6m, exp_alerts: []}
 
+  - name: a refused crontab alerts once for all agents, until it is corrected
+    interval: 1m
+    input_series:
+      - series: cachalot_cron_file_refused{job="cachalot", instance="a", runner_host="lock1", file="/etc/report"}
+        values: 1x9 stale
+      - series: cachalot_cron_file_refused{job="cachalot", instance="b", runner_host="lock1", file="/etc/report"}
+        values: 1x9 stale
+    alert_rule_test:
+      - alertname: CachalotCrontabRefused
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: cachalot, runner_host: lock1, file: /etc/report}
+            exp_annotations:
+              summary: lock1 has refused the crontab /etc/report
+              action: The log of cachalot-crontab on that host names the problem. Correct the file, and reload the unit.
+      - {alertname: CachalotCrontabRefused, eval_time: 10m, exp_alerts: []}
+
   - name: a nightly job fails, and alerts until it succeeds
     interval: 1m
     input_series:

@@ -146,7 +146,7 @@ TEST(MetricsTest, ThePageHasEachOfThem) {
   std::set<std::string> names = {"cachalot_up"};
   for (const auto& [series, value] :
        Parse(FormatMetrics(LeaderStatus(), ReadProcessUse(getpid())) +
-             FormatJobMetrics(&jobs))) {
+             FormatJobMetrics(&jobs) + FormatRefusedFiles({{"h", "/a"}}))) {
     names.insert(MetricOf(series));
   }
   for (const std::string& name : names) {

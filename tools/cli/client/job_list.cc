@@ -153,6 +153,9 @@ absl::StatusOr<JobList> ReadJobs(LocalClient& client, const JobQuery& query,
   JobList list = {.more = *more};
   const absl::Time now = absl::Now();
   for (auto& [name, job] : listed) {
+    const std::optional<RefusedFile> file = RefusedFile::FromKey(job.lock.key);
+    if (file.has_value() && !job.lock.token.IsNone() && !job.lock.has_value)
+      list.refused_files.push_back(*file);
     if (job.status == JobStatus() && !job.lock.has_value) continue;
     if (list.jobs.size() == JobList::kJobsMax) break;
     list.jobs.push_back(

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/jobs/refused_file.h"
 #include "io/local/client.h"
 #include "io/os/wait_deadline.h"
 #include "tools/base/json_text.h"
@@ -17,8 +18,9 @@ namespace cachalot::tools {
 struct JobList {
   static constexpr size_t kJobsMax = 10000;
 
-  std::vector<JobView> jobs;  // by name
-  bool more = false;          // than kJobsMax
+  std::vector<JobView> jobs;               // by name
+  bool more = false;                       // than kJobsMax
+  std::vector<RefusedFile> refused_files;  // unless one job was asked for
 };
 
 struct JobQuery {

@@ -98,22 +98,36 @@ ExitCode PrintJobs(const ClientOptions& options, const JobList& list) {
   if (options.json) {
     Json jobs = Json::array();
     for (const JobView& job : list.jobs) jobs.push_back(JobToJson(job));
-    return Finish(WriteJson(
-        {{"outcome", "ok"}, {"jobs", std::move(jobs)}, {"more", list.more}}));
+    Json files = Json::array();
+    for (const RefusedFile& file : list.refused_files) {
+      Json body = Json::object();
+      AddText(body, "runner_host", file.host);
+      AddText(body, "file", file.path);
+      files.push_back(std::move(body));
+    }
+    return Finish(WriteJson({{"outcome", "ok"},
+                             {"jobs", std::move(jobs)},
+                             {"more", list.more},
+                             {"refused_files", std::move(files)}}));
   }
   Table table({"JOB", "STATE", "SCHEDULE", "ZONE", "NEXT TICK", "LAST START",
                "HOST", "DURATION", "EXIT"});
-  std::string conflicts;
+  std::string warnings;
   for (const JobView& job : list.jobs) {
     table.Add(RowOf(job));
     if (!job.status.conflict.has_value()) continue;
     absl::StrAppend(
-        &conflicts, "warning: ", Escape(job.name), " has a standby on ",
+        &warnings, "warning: ", Escape(job.name), " has a standby on ",
         Escape(job.status.conflict->host),
         " with another command; make them equal, or rename one of the jobs\n");
   }
+  for (const RefusedFile& file : list.refused_files) {
+    absl::StrAppend(&warnings, "warning: ", Escape(file.host), " has refused ",
+                    Escape(file.path),
+                    "; the log of its runner names the problem\n");
+  }
   if (list.more) Complain("more jobs are not shown; list one by its name");
-  return Finish(WriteOutput(table.ToString() + conflicts));
+  return Finish(WriteOutput(table.ToString() + warnings));
 }
 
 // Why the order cannot be carried out; empty if it can.

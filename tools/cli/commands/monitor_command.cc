@@ -137,6 +137,7 @@ HttpAnswer ShowMetrics(const absl::StatusOr<Findings>& found, JobWatch& jobs) {
   const absl::StatusOr<JobList>& list = jobs.Look();
   answer.body += FormatJobMetrics(list.ok() ? &list->jobs : nullptr,
                                   list.ok() && list->more);
+  if (list.ok()) answer.body += FormatRefusedFiles(list->refused_files);
   return answer;
 }
 

@@ -127,11 +127,15 @@ int RunCrontab(const ClientOptions& options, const CronArguments& cron,
   }
   const auto load = [file = cron.file, format = cron.format, flags = cron.flags,
                      parse_flags](JobSet& jobs) {
-    return jobs.AddCrontab(file, format, flags, parse_flags);
+    jobs.LoadCrontab(file, format, flags, parse_flags);
   };
   JobSet jobs;
-  if (const absl::Status loaded = load(jobs); !loaded.ok())
-    return RefuseJobs(loaded);
+  load(jobs);
+  if (jobs.is_refused || (cron.only_checks && !jobs.problems.empty())) {
+    for (const auto& [file, problems] : jobs.problems)
+      absl::c_for_each(problems, Complain);
+    return static_cast<int>(ExitCode::kInvalid);
+  }
   if (cron.only_checks) return static_cast<int>(PrintNextTicks(jobs));
   WarnOfWeakness();
   return JobSupervisor({options, cron.drain, load}, std::move(jobs)).Run();

@@ -14,9 +14,8 @@ absl::StatusOr<JobLoader::Change> JobLoader::Turn() {
   if (std::optional<Loaded> loaded = loading_.Take()) {
     const Change change = std::exchange(awaited_, Change::kNone);
     next_ = WaitDeadline::After(kZoneCheckInterval);
-    if (!loaded->ok()) return loaded->status();
-    if (**loaded == nullptr) return Change::kNone;
-    jobs_ = **std::move(loaded);
+    if (*loaded == nullptr) return Change::kNone;
+    jobs_ = *std::move(loaded);
     return change;
   }
   if (awaited_ != Change::kNone) {
@@ -27,8 +26,8 @@ absl::StatusOr<JobLoader::Change> JobLoader::Turn() {
   if (std::exchange(must_reload_, false)) {
     awaited_ = Change::kReloaded;
     loading_.Start([former = jobs_, load = load_]() -> Loaded {
-      auto jobs = std::make_shared<JobSet>(JobSet{.zones = former->zones});
-      if (absl::Status status = load(*jobs); !status.ok()) return status;
+      auto jobs = std::make_shared<JobSet>(*former);
+      load(*jobs);
       return {std::move(jobs)};
     });
   } else if (jobs_->zones.has_files() && next_.has_passed()) {

@@ -19,7 +19,8 @@ namespace cachalot::tools {
 // Another thread reads the files, so it never blocks.
 class JobLoader {
  public:
-  using Load = std::function<absl::Status(JobSet&)>;
+  // Updates a copy of the current jobs.
+  using Load = std::function<void(JobSet&)>;
 
   enum class Change : uint8_t { kNone, kZones, kReloaded };
 
@@ -29,13 +30,13 @@ class JobLoader {
 
   const JobSet& jobs() const { return *jobs_; }
   void RequestReload() { must_reload_ = true; }
-  // Errors: those of a reload, after which jobs() is as it was.
+  // Errors: DeadlineExceeded (a reload hangs, and jobs() is as it was).
   absl::StatusOr<Change> Turn();
   absl::Duration UntilTurn() const;
 
  private:
   // Null: nothing has changed.
-  using Loaded = absl::StatusOr<std::shared_ptr<const JobSet>>;
+  using Loaded = std::shared_ptr<const JobSet>;
 
   std::shared_ptr<const JobSet> jobs_;
   Load load_;

@@ -1,11 +1,13 @@
 #include "tools/cli/cron/job_set.h"
 
+#include <filesystem>
+#include <iterator>
 #include <set>
+#include <system_error>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "engine/jobs/job_status.h"
 #include "engine/types/backup.h"
 #include "engine/types/limits.h"
@@ -101,6 +103,36 @@ bool AddJobsOfFile(Crontab& crontab, CrontabFormat format,
   return assumes_utc;
 }
 
+// Fills `set` with the jobs and warnings of one file, and returns its problems.
+std::vector<std::string> ReadJobsOfFile(const std::string& file,
+                                        CrontabFormat format,
+                                        const JobFlags& defaults,
+                                        const JobSet::FlagParser& parse_flags,
+                                        size_t other_jobs, JobSet& set) {
+  const absl::StatusOr<std::string> text = ReadCrontab(file, format);
+  if (!text.ok()) return {std::string(text.status().message())};
+  Crontab crontab = Crontab::Parse(*text, format);
+  if (const size_t count = other_jobs + crontab.jobs.size();
+      count > JobSet::kJobsMax) {
+    return {absl::StrCat("with ", Escape(file), ", the crontab has at least ",
+                         count, " jobs, and the limit is ", JobSet::kJobsMax,
+                         "; divide them among several processes")};
+  }
+  DescribeProblems(file, ReviewCrontab(crontab, format), JobSet::kJobsMax,
+                   set.warnings);
+  if (AddJobsOfFile(crontab, format, defaults, parse_flags, set) &&
+      !IsLocalTimeUtc()) {
+    set.warnings.push_back(
+        absl::StrCat("warning: the schedules of ", Escape(file),
+                     " are in UTC, unlike this host's clock; "
+                     "begin the file with CRON_TZ=NAME"));
+  }
+  std::vector<std::string> problems;
+  DescribeProblems(file, std::move(crontab.problems), kProblemsShownMax,
+                   problems);
+  return problems;
+}
+
 }  // namespace
 
 absl::Status JobSet::Add(const std::string& name, const std::string& schedule,
@@ -126,39 +158,87 @@ absl::Status JobSet::Add(const std::string& name, const std::string& schedule,
       "an earlier job has the name ", Escape(name), "; rename one of them"));
 }
 
-absl::Status JobSet::AddCrontab(const std::string& path, CrontabFormat format,
-                                const JobFlags& defaults,
-                                const FlagParser& parse_flags) {
-  const absl::StatusOr<std::vector<std::string>> files =
+void JobSet::LoadCrontab(const std::string& path, CrontabFormat format,
+                         const JobFlags& defaults,
+                         const FlagParser& parse_flags) {
+  warnings.clear();
+  problems.clear();
+  absl::StatusOr<std::vector<std::string>> files =
       ListCrontabs(path, format, warnings);
-  if (!files.ok()) return files.status();
-  std::vector<std::string> problems;
-  for (const std::string& file : *files) {
-    const absl::StatusOr<std::string> text = ReadCrontab(file, format);
-    if (!text.ok()) {
-      problems.emplace_back(text.status().message());
-      continue;
-    }
-    Crontab crontab = Crontab::Parse(*text, format);
-    if (const size_t count = jobs.size() + crontab.jobs.size();
-        count > kJobsMax) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          Escape(path), " has at least ", count, " jobs, and the limit is ",
-          kJobsMax, "; divide them among several processes"));
-    }
-    DescribeProblems(file, ReviewCrontab(crontab, format), kJobsMax, warnings);
-    if (AddJobsOfFile(crontab, format, defaults, parse_flags, *this) &&
-        !IsLocalTimeUtc()) {
-      warnings.push_back(absl::StrCat("warning: the schedules of ",
-                                      Escape(file),
-                                      " are in UTC, unlike this host's clock; "
-                                      "begin the file with CRON_TZ=NAME"));
-    }
-    DescribeProblems(file, std::move(crontab.problems), kProblemsShownMax,
-                     problems);
+  is_refused = !files.ok();
+  if (is_refused) {
+    problems[path].emplace_back(files.status().message());
+    return;
   }
-  if (problems.empty()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrJoin(problems, "\n"));
+  std::map<std::string, Job> former = std::exchange(jobs, {});
+  std::map<std::string, std::map<std::string, Job>> by_file;
+  for (const auto& [name, job] : former) by_file[job.file].emplace(name, job);
+  // At the limit of jobs, a new file must not displace one that is in use.
+  absl::c_stable_partition(
+      *files, [&](const std::string& file) { return by_file.contains(file); });
+  std::vector<Job> loaded;
+  for (const std::string& file : *files) {
+    JobSet part = {.zones = zones};
+    std::vector<std::string> found = ReadJobsOfFile(
+        file, format, defaults, parse_flags, loaded.size(), part);
+    if (found.empty()) {
+      zones = std::move(part.zones);
+      absl::c_move(part.warnings, std::back_inserter(warnings));
+    } else {
+      problems[file] = std::move(found);
+      part.jobs = std::move(by_file[file]);
+    }
+    for (auto& [name, job] : part.jobs) {
+      job.file = file;
+      loaded.push_back(std::move(job));
+    }
+  }
+  is_refused = problems.contains(path);
+  if (is_refused) {
+    jobs = std::move(former);
+    return;
+  }
+  // Likewise, a name stays with the file that had it.
+  absl::c_stable_partition(loaded, [&](const Job& job) {
+    const auto known = former.find(job.options.name);
+    return known != former.end() && known->second.file == job.file;
+  });
+  for (const Job& job : loaded) {
+    const auto [kept, is_new] = jobs.emplace(job.options.name, job);
+    if (is_new) continue;
+    problems[job.file].push_back(absl::StrCat(
+        Escape(job.file), ":", job.command->line->line,
+        ": an earlier job has the name ", Escape(job.options.name), ", in ",
+        Escape(kept->second.file), "; rename one of them"));
+  }
+}
+
+std::vector<std::string> JobSet::DescribeRefusals() const {
+  std::vector<std::string> lines;
+  for (const auto& refusal : problems) {
+    absl::c_copy(refusal.second, std::back_inserter(lines));
+    const bool has_jobs = absl::c_any_of(jobs, [&](const auto& job) {
+      return job.second.file == refusal.first;
+    });
+    if (is_refused) continue;
+    lines.push_back(absl::StrCat(
+        Escape(refusal.first),
+        has_jobs
+            ? " has problems, but the jobs that were loaded from it continue"
+            : " is refused, and none of its jobs runs on this host",
+        "; correct the file, and reload"));
+  }
+  return lines;
+}
+
+std::vector<std::string> JobSet::RefusedFiles() const {
+  std::vector<std::string> files;
+  for (const auto& [file, lines] : problems) {
+    std::error_code error;
+    const std::filesystem::path whole = std::filesystem::absolute(file, error);
+    files.push_back(error ? file : whole.lexically_normal().string());
+  }
+  return files;
 }
 
 void JobSet::UseZones(ZoneTable refreshed) {

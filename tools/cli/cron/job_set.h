@@ -36,6 +36,7 @@ struct JobSet {
   struct Job {
     JobOptions options;
     std::shared_ptr<const JobCommand> command;
+    std::string file;  // of a crontab's job
   };
   // Applies the options in a job's comment.
   using FlagParser =
@@ -44,18 +45,25 @@ struct JobSet {
   // Errors: InvalidArgument.
   absl::Status Add(const std::string& name, const std::string& schedule,
                    const JobFlags& flags, JobCommand command);
-  // `path` is a file or a directory.
-  // Errors: those of ListCrontabs(); InvalidArgument, with a line of text for
-  // each problem.
-  absl::Status AddCrontab(const std::string& path, CrontabFormat format,
-                          const JobFlags& defaults,
-                          const FlagParser& parse_flags);
+  // Replaces the jobs with those of `path`, a file or a directory. A file with
+  // a problem is refused, and keeps the jobs that it had. Of two jobs with one
+  // name in different files, only the newer or else the later one is refused.
+  void LoadCrontab(const std::string& path, CrontabFormat format,
+                   const JobFlags& defaults, const FlagParser& parse_flags);
+  // For the log: the problems, and what follows from them.
+  std::vector<std::string> DescribeRefusals() const;
+  // The absolute paths of the files that have problems.
+  std::vector<std::string> RefusedFiles() const;
   // Moves the schedules to the rules of `refreshed`.
   void UseZones(ZoneTable refreshed);
 
   std::map<std::string, Job> jobs;
   ZoneTable zones;
   std::vector<std::string> warnings;
+  // Of the last load: a line of text for each problem, by the path of its file.
+  std::map<std::string, std::vector<std::string>> problems;
+  // The crontab's own path has a problem, so the last load has changed no job.
+  bool is_refused = false;
 };
 
 }  // namespace cachalot::tools

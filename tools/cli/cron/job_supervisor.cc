@@ -45,7 +45,8 @@ JobSupervisor::JobSupervisor(Options options, JobSet jobs)
       signal_fd_(OpenSupervisorSignals(is_crontab())),
       secret_(DrawSecret()),
       loader_(std::move(jobs), options_.reload),
-      scheduler_(NameOfThisHost()) {}
+      scheduler_(NameOfThisHost()),
+      refusals_(NameOfThisHost()) {}
 
 JobTime JobSupervisor::Now() {
   return {session_->ReadClock().fast, absl::Now()};
@@ -108,11 +109,13 @@ absl::Status JobSupervisor::Connect() {
 // --- Inputs ------------------------------------------------------------------
 
 void JobSupervisor::OnAnswer(RequestId request, Answer&& answer) {
+  if (refusals_.OnAnswer(Now(), request, answer)) return;
   scheduler_.OnAnswer(Now(), request, answer);
 }
 
 void JobSupervisor::OnNotice(const LeaseNotice& notice) {
   runs_->NoteLease(notice);
+  refusals_.OnNotice(notice.change);
   scheduler_.OnNotice(Now(), notice.change);
 }
 
@@ -154,6 +157,8 @@ void JobSupervisor::Reload() {
   }
   if (*change == JobLoader::Change::kNone) return;
   Configure();
+  if (*change == JobLoader::Change::kReloaded && loader_.jobs().is_refused)
+    return Say("the crontab was not reloaded; the former jobs continue");
   const size_t count = loader_.jobs().jobs.size();
   Say(*change == JobLoader::Change::kZones
           ? "loaded new rules of a time zone"
@@ -168,6 +173,8 @@ void JobSupervisor::Configure() {
     commands_[name] = job.command;
   }
   for (const std::string& warning : loader_.jobs().warnings) Say(warning);
+  for (const std::string& line : loader_.jobs().DescribeRefusals()) Say(line);
+  refusals_.Set(loader_.jobs().RefusedFiles());
   scheduler_.Configure(Now(), std::move(jobs));
   std::erase_if(commands_, [this](const auto& command) {
     return !scheduler_.has_job(command.first);
@@ -201,6 +208,8 @@ void JobSupervisor::Exit(int code) {
 
 bool JobSupervisor::CarryOut() {
   SchedulerOutput out = std::exchange(scheduler_.output(), {});
+  if (exit_code_.has_value()) refusals_.Set({});
+  refusals_.Advance(Now(), out);
   for (StartRun& run : out.starts) {
     std::shared_ptr<const JobCommand> command = commands_.at(run.job);
     runs_->Add(std::move(run), std::move(command));
@@ -267,7 +276,8 @@ void JobSupervisor::LeaveLeftovers() {
 }
 
 void JobSupervisor::Wait() {
-  const FastInstant next = scheduler_.NextDeadline();
+  const FastInstant next =
+      std::min(scheduler_.NextDeadline(), refusals_.NextDeadline());
   absl::Duration wait = std::min(runs_->UntilTurn(), loader_.UntilTurn());
   if (next != FastInstant::Never())
     wait = std::min(wait, next - session_->ReadClock().fast);

@@ -15,6 +15,7 @@
 #include "tools/cli/client/ask.h"
 #include "tools/cli/cron/job_loader.h"
 #include "tools/cli/cron/job_set.h"
+#include "tools/cli/cron/refusal_locks.h"
 #include "tools/cli/cron/run_table.h"
 #include "tools/cli/run/job_process.h"
 #include "tools/cli/run/stream_thread.h"
@@ -66,6 +67,7 @@ class JobSupervisor : private HolderSession::Listener {
   const uint64_t secret_;
   JobLoader loader_;
   Scheduler scheduler_;
+  RefusalLocks refusals_;
   // Also of jobs that have been removed, and have yet to end.
   std::map<std::string, std::shared_ptr<const JobCommand>> commands_;
   std::unique_ptr<HolderSession> session_;
