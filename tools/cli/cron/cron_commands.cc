@@ -1,5 +1,8 @@
 #include "tools/cli/cron/cron_commands.h"
 
+#include <unistd.h>
+
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -13,6 +16,7 @@
 #include "io/os/file_bytes.h"
 #include "tools/base/output.h"
 #include "tools/base/table.h"
+#include "tools/cli/cron/crontab_privacy.h"
 #include "tools/cli/cron/job_supervisor.h"
 #include "tools/cli/cron/migration.h"
 #include "tools/cli/run/job_process.h"
@@ -72,7 +76,9 @@ absl::StatusOr<std::string> MigrateFile(const CronArguments& cron) {
       ReadSmallFile(cron.file, "the crontab");
   if (!text.ok()) return text.status();
   Crontab crontab = Crontab::Parse(*text, cron.format);
-  for (const auto& [line, problem] : crontab.problems)
+  std::vector<Crontab::Problem> notes = crontab.problems;
+  absl::c_move(WarnOfReaders(cron.file, crontab), std::back_inserter(notes));
+  for (const auto& [line, problem] : notes)
     Complain(absl::StrCat(Escape(cron.file), ":", line, ": ", problem));
   for (const Crontab::Variable& variable : crontab.variables) {
     if (variable.name != "CRON_TZ" || crontab.jobs.empty() ||
@@ -123,6 +129,11 @@ int RunCrontab(const ClientOptions& options, const CronArguments& cron,
   if (cron.adds_names) {
     const absl::StatusOr<std::string> text = MigrateFile(cron);
     if (!text.ok()) return RefuseJobs(text.status());
+    if (!KeepPrivate(cron.file, STDOUT_FILENO)) {
+      Complain(absl::StrCat("warning: ", Escape(cron.file),
+                            " is private, but other users can read the output; "
+                            "run `chmod 600` on that file"));
+    }
     return static_cast<int>(Finish(WriteOutput(*text)));
   }
   const auto load = [file = cron.file, format = cron.format, flags = cron.flags,

@@ -13,6 +13,7 @@
 #include "engine/types/limits.h"
 #include "io/os/escape.h"
 #include "tools/cli/cron/crontab_files.h"
+#include "tools/cli/cron/crontab_privacy.h"
 #include "tools/cli/cron/crontab_review.h"
 #include "tools/cli/cron/migration.h"
 
@@ -120,6 +121,7 @@ std::vector<std::string> ReadJobsOfFile(const std::string& file,
   }
   DescribeProblems(file, ReviewCrontab(crontab, format), JobSet::kJobsMax,
                    set.warnings);
+  DescribeProblems(file, WarnOfReaders(file, crontab), 1, set.warnings);
   if (AddJobsOfFile(crontab, format, defaults, parse_flags, set) &&
       !IsLocalTimeUtc()) {
     set.warnings.push_back(
