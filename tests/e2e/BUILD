@@ -219,6 +219,17 @@ sh_test(
 )
 
 sh_test(
+    name = "crontab_files_test",
+    srcs = ["crontab_files_test.py"],
+    data = [
+        "crontab_test.py",
+        "//tests/released:survey.py",
+        "//tools:cachalot",
+        "//tools/install/debian:cachalot-crontab.service",
+    ],
+)
+
+sh_test(
     name = "debian_cron_test",
     srcs = ["debian_cron_test.py"],
     data = [

@@ -26,6 +26,7 @@ exports_files(
         "cachalot.toml",
     ],
     visibility = [
+        "//tests/e2e:__pkg__",
         "//tests/readme:__pkg__",
         "//tools/install:__pkg__",
     ],
