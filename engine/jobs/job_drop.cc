@@ -12,6 +12,7 @@ constexpr std::pair<const char*, const char*> kDropExplanations[] = {
     {JobDrop::kMissed, "no runner was ready in time; see --missed"},
     {JobDrop::kChanged, "the job was edited or restored"},
     {JobDrop::kRetired, "the job was retired"},
+    {JobDrop::kDisabled, "the job was not in the crontab"},
     {JobDrop::kStopped,
      "the runner stopped or gave up the lock just before the start"},
     {JobDrop::kReplaced, "a later run was due"},
@@ -36,6 +37,14 @@ std::string NameRun(absl::Time tick, uint32_t attempt) {
   return absl::StrCat(
       attempt > 1 ? absl::StrCat("retry ", attempt - 1, " of ") : "", "run ",
       absl::FormatTime(tick, absl::UTCTimeZone()));
+}
+
+std::string DescribeUnstarted(absl::Time tick, uint32_t attempt,
+                              uint64_t count) {
+  return absl::StrCat(
+      NameRun(tick, attempt),
+      count > 1 ? absl::StrCat(" (with ", count - 1, " more)") : "",
+      " did not start here, and is dropped unless the next runner starts it");
 }
 
 }  // namespace cachalot

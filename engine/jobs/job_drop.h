@@ -15,6 +15,7 @@ struct JobDrop {
   static constexpr char kMissed[] = "missed";
   static constexpr char kChanged[] = "changed";
   static constexpr char kRetired[] = "retired";
+  static constexpr char kDisabled[] = "disabled";
   static constexpr char kStopped[] = "stopped";
   static constexpr char kReplaced[] = "replaced";
   static constexpr char kUnreported[] = "unreported";
@@ -33,6 +34,9 @@ struct JobDrop {
 
 // How the log names a run, or its retry.
 std::string NameRun(absl::Time tick, uint32_t attempt);
+// The log's line for `count` runs that a runner leaves to the next one.
+std::string DescribeUnstarted(absl::Time tick, uint32_t attempt,
+                              uint64_t count = 1);
 
 }  // namespace cachalot
 

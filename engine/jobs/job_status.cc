@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -190,6 +191,14 @@ std::optional<ScheduleNote> ParseScheduleNote(absl::string_view line,
   return note;
 }
 
+// "TOKEN TIME", which counts under the same condition.
+std::optional<absl::Time> ParseAccountedThrough(absl::string_view line,
+                                                FencingToken token) {
+  std::optional<absl::Time> time;
+  if (absl::ConsumePrefix(&line, token.ToString() + " ")) FromField(line, time);
+  return time;
+}
+
 // "TIME COMMAND HOST".
 std::optional<JobConflict> ParseConflict(absl::string_view line) {
   const std::vector<absl::string_view> words =
@@ -239,6 +248,8 @@ JobStatus JobStatus::Parse(absl::string_view text) {
   status.command = ParseCommandHash(take_text("command"), status.token);
   status.schedule_note =
       ParseScheduleNote(take_text("schedule-note"), status.token);
+  status.accounted_through =
+      ParseAccountedThrough(take_text("accounted-through"), status.token);
   status.conflict = ParseConflict(take_text("conflict"));
   for (size_t i = 0; i < kHistoryMax; ++i) {
     if (std::optional<JobRun> run = ParsePastRun(take_text(NameOfPastRun(i))))
@@ -291,6 +302,10 @@ std::string JobStatus::ToString() const {
         absl::StrCat(token.ToString(), " ", schedule_note->fingerprint, " ",
                      schedule_note->utc_offset));
   }
+  if (accounted_through.has_value()) {
+    add("accounted-through",
+        absl::StrCat(token.ToString(), " ", ToField(*accounted_through)));
+  }
   if (conflict.has_value()) {
     add("conflict", absl::StrCat(ToField(conflict->noted_at), " ",
                                  conflict->command, " ", conflict->host));
@@ -334,10 +349,15 @@ void JobStatus::EndRun(int exit_code, std::optional<absl::Duration> duration) {
 
 void JobStatus::AddDrop(const JobDrop& drop) {
   dropped += drop.count;
+  const auto divides = [this](const JobRun& run) {
+    return !run.is_triggered && run.tick >= drops[0].first;
+  };
   if (!drops.empty() && drops[0].reason == drop.reason &&
       drops[0].attempt == 1 && drop.attempt == 1 &&
       drops[0].last < drop.first &&
-      (last() == nullptr || last()->tick < drops[0].first)) {
+      (last() == nullptr || last()->tick < drops[0].first) &&
+      !(current.has_value() && divides(*current)) &&
+      absl::c_none_of(history, divides)) {
     drops[0].last = drop.last;
     drops[0].count += drop.count;
     return;

@@ -108,6 +108,9 @@ struct JobStatus {
   uint64_t dropped = 0;                // ticks and retries
   uint64_t command = 0;                // JobOptions::command
   std::vector<ForcedEnd> forced_ends;  // the latest first
+  // Each tick up to this time is counted in `runs` or `dropped`. Runners of
+  // 0.12.0 and earlier do not write it.
+  std::optional<absl::Time> accounted_through;
 
   // Written by a standby.
   std::optional<JobConflict> conflict;

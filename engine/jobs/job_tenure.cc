@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
@@ -40,42 +39,25 @@ void Say(const JobTenure::Context& context, const auto&... words) {
       {context.job.name, absl::StrCat(words...)});
 }
 
-void TraceUnstarted(const JobTenure::Context& context, absl::Time tick,
-                    uint32_t attempt, uint64_t count = 1) {
-  context.port.Trace(
-      context.job.name,
-      absl::StrCat(
-          NameRun(tick, attempt),
-          count > 1 ? absl::StrCat(" (with ", count - 1, " more)") : "",
-          " did not start here, and is dropped unless the next runner starts "
-          "it"));
-}
-
 }  // namespace
 
 JobTenure::JobTenure(const Context& context, const std::string& host,
-                     const Answer& grant, absl::Time loaded_at)
+                     const Answer& grant, const JobLoad& load)
     : key_(kCronPrefix + context.job.name),
       lease_(context.now, key_, grant),
-      plan_(context.job.schedule, context.job.policy.missed,
-            grant.values.empty() ? "" : grant.values.front()),
-      inherited_record_(plan_.last()),
-      loaded_at_(loaded_at),
       status_(context.job.name, grant.token, host),
+      ledger_(ForLedger(context),
+              grant.values.empty() ? "" : grant.values.front(), load),
       began_(context.now.fast),
       claim_late_at_(began_ - kLateMemory),
-      has_changed_schedule_(plan_.is_of_other_schedule()) {
-  if (has_changed_schedule_)
-    plan_.NoteChange(plan_.DateChange(loaded_at, context.now.wall));
+      has_changed_schedule_(plan().is_of_other_schedule()) {
   Describe(context);
 }
 
 // A record that is being written counts, and so does the run that follows it.
 void JobTenure::Reconfigure(const Context& context) {
-  const JobOptions& job = context.job;
-  plan_.Reconfigure(job.schedule, job.policy.missed, context.now.wall);
-  loaded_at_ = context.now.wall;
-  status_.DescribeCommand(job.command);
+  ledger_.Reconfigure(ForLedger(context));
+  status_.DescribeCommand(context.job.command);
   // The run may be long, and a successor continues at the reported tick.
   if (state_ == State::kRunning) Describe(context);
   if (state_ == State::kConfirming) Enter(State::kIdle);
@@ -91,7 +73,6 @@ void JobTenure::Enter(State state, FastInstant due) {
 }
 
 void JobTenure::Advance(const Context& context) {
-  FollowPredecessor(context);
   while (Step(context)) {
   }
   if (state_ == State::kOver) return;
@@ -121,8 +102,12 @@ void JobTenure::CheckInvariants() const {
   if (state_ == State::kClaiming || is_running())
     CHECK(run_.has_value()) << key_;
   if (state_ == State::kOver) CHECK(!is_lock_in_use_) << key_;
+  const bool may_record =
+      state_ == State::kRecording || state_ == State::kRunning;
   if (request_ != RequestId())
-    CHECK(state_ == State::kConfirming || state_ == State::kRecording) << key_;
+    CHECK(state_ == State::kConfirming || may_record) << key_;
+  if (ledger_.has_open_move())
+    CHECK(may_record || state_ >= State::kEnding) << key_;
 }
 
 bool JobTenure::Step(const Context& context) {
@@ -141,6 +126,7 @@ bool JobTenure::Step(const Context& context) {
   }
   if (state_ == State::kRunning) {
     GuardRun(context);
+    PassTicksOfRun(context);
     return false;
   }
   // A tick that is being recorded would be lost, so it counts as running.
@@ -156,53 +142,28 @@ bool JobTenure::Step(const Context& context) {
   }
   if (state_ == State::kIdle) return StepIdle(context);
   if (state_ == State::kClaiming) return StepClaiming(context);
-  if (state_ == State::kRecording && due_ <= now) WriteRecord(context);
+  if (state_ == State::kRecording && due_ <= now) {
+    Enter(State::kRecording);
+    WriteRecord(context);
+  }
   return false;
 }
 
 // --- Choosing a run ----------------------------------------------------------
 
-void JobTenure::FollowPredecessor(const Context& context) {
-  const auto& [now, job, port] = context;
-  const std::optional<StatusKeeper::Predecessor> former =
-      status_.TakePredecessor();
-  if (!former.has_value()) return;
-  std::optional<absl::Time> next = former->next_tick;
-  if (plan_.is_of_other_schedule()) {
-    if (!plan_.Identify(former->schedule, former->note) && next.has_value()) {
-      plan_.ContinueAt(*next - job.delay());
-      if (*next > inherited_record_ && *next <= now.wall &&
-          *next < plan_.next())
-        status_.Drop({*next, *next, 1}, JobDrop::kChanged, port);
-    }
-    if (state_ == State::kConfirming) Enter(State::kIdle);
-    return Describe(context);
-  }
-  if (next.has_value()) *next -= job.delay();
-  if (!next.has_value() || *next < absl::UnixEpoch() ||
-      former->schedule != job.schedule.text() ||
-      inherited_record_ > now.wall + kClockErrorMax) {
-    return;
-  }
-  const absl::Time reported = *next - absl::Nanoseconds(1);
-  // With another delay, the predecessor's next tick is none of this runner's.
-  const JobDrop unreported = plan_.Between(reported, inherited_record_);
-  if (unreported.first == *next)
-    status_.Drop(unreported, JobDrop::kUnreported, port);
-  // Skipping writes no record, and must not be counted again.
-  const std::vector<JobDrop>& drops = status_.status().drops;
-  if (plan_.MaySkip(now.wall - job.delay()) && !drops.empty() &&
-      drops[0].attempt == 1 && drops[0].last < now.wall) {
-    plan_.SkipTo(drops[0].last);
-  }
+void JobTenure::FollowPredecessor(const Context& context, JobStatus& stored) {
+  if (!ledger_.Inherit(ForLedger(context), stored)) return;
+  if (state_ == State::kConfirming) Enter(State::kIdle);
+  Describe(context);
 }
 
-// The status may have a retry, the former schedule, or ticks that were skipped.
+// The status may have a retry, the former schedule, or ticks that 0.12.0 has
+// skipped.
 FastInstant JobTenure::StatusAwaitedUntil(const Context& context) const {
   const auto& [now, job, port] = context;
   if (status_.has_inherited() || status_.is_denied()) return began_;
-  if (plan_.is_of_other_schedule()) return began_ + kChangeDelayMax;
-  return job.policy.retries > 0 || plan_.MaySkip(now.wall - job.delay())
+  if (plan().is_of_other_schedule()) return began_ + kChangeDelayMax;
+  return job.policy.retries > 0 || plan().MaySkip(now.wall - job.delay())
              ? began_ + kFirstDelayMax
              : began_;
 }
@@ -215,10 +176,11 @@ bool JobTenure::StepIdle(const Context& context) {
   }
   due_ = std::max(not_before_, StatusAwaitedUntil(context));
   if (due_ > now.fast) return false;
-  const std::optional<absl::Time> restart = plan_.FindRestart(now.wall);
-  run_ = restart.has_value() ? std::nullopt : FindDueRun(context);
-  if (restart.has_value() || run_.has_value()) {
-    restart_ = restart.value_or(now.wall);
+  const std::optional<TickLedger::Move> pass =
+      ledger_.FindPass(ForLedger(context), /*is_running=*/false);
+  run_ = pass.has_value() ? std::nullopt : FindDueRun(context);
+  if (pass.has_value() || run_.has_value()) {
+    pass_ = pass.value_or(TickLedger::Move());
     stuck_at_ = std::min(stuck_at_, now.fast + job.policy.ttl);
     Enter(State::kConfirming);
     request_ = port.Submit(job.name, GetRequest{.key = key_});
@@ -230,14 +192,14 @@ bool JobTenure::StepIdle(const Context& context) {
   const std::optional<absl::Time> retry_at = FindRetryTime(context);
   absl::Time next = retry_at.value_or(absl::InfiniteFuture());
   if (!HoldsBackTicks(job, retry_at))
-    next = std::min(next, plan_.next() + job.delay());
+    next = std::min(next, plan().next() + job.delay());
   due_ = now.fast + (next - now.wall);
-  if (plan_.last() <= now.wall + kClockErrorMax) return false;
+  if (plan().last() <= now.wall + kClockErrorMax) return false;
   // This clock may be the wrong one, so a standby gets its turn.
   due_ = std::min(due_, began_ + job.policy.ttl);
   if (due_ > now.fast) return false;
   const absl::Time last =
-      absl::FromUnixSeconds(absl::ToUnixSeconds(plan_.last()));
+      absl::FromUnixSeconds(absl::ToUnixSeconds(plan().last()));
   End(context, {.warning = absl::StrCat(
                     "warning: the last tick of ", key_, " is ", InWords(last),
                     ", which is ahead of this host's clock; no earlier tick "
@@ -250,10 +212,8 @@ std::optional<JobRun> JobTenure::FindDueRun(const Context& context) {
   const JobStatus& status = status_.status();
   const std::optional<absl::Time> retry_at = FindRetryTime(context);
   if (!HoldsBackTicks(job, retry_at)) {
-    const absl::Time last = plan_.last();
-    if (const auto tick = plan_.FindDue(now.wall - job.delay()))
+    if (const auto tick = plan().FindDue(now.wall - job.delay()))
       return JobRun{.tick = *tick};
-    DropMissed(context, plan_.Between(last, plan_.last()));
   }
   if (retry_at.has_value() && *retry_at <= now.wall) {
     const JobRun& failed = *status.last();
@@ -273,12 +233,16 @@ std::optional<absl::Time> JobTenure::FindRetryTime(const Context& context) {
   const JobStatus& status = status_.status();
   if (!status.retry.has_value()) return std::nullopt;
   const JobPolicy& policy = context.job.policy;
-  if (status.retry->record != plan_.record() ||
+  if (status.retry->record != plan().record() ||
       status.last()->attempt > policy.retries ||
       status.retired_at.has_value() || status_.is_denied()) {
     status_.DropRetry(
         status.retired_at.has_value() ? JobDrop::kRetired : JobDrop::kChanged,
         context.port);
+    return std::nullopt;
+  }
+  if (ledger_.WasDisabledAt(status.retry->due)) {
+    status_.DropRetry(JobDrop::kDisabled, context.port);
     return std::nullopt;
   }
   // The clock that has planned it may have been far ahead.
@@ -287,32 +251,19 @@ std::optional<absl::Time> JobTenure::FindRetryTime(const Context& context) {
   return due > now + policy.retry_delay + kClockErrorMax ? now : due;
 }
 
-void JobTenure::DropMissed(const Context& context, const JobDrop& ticks) {
-  const JobRun* const last = status_.status().last();
-  const absl::Time busy_until =
-      last != nullptr && last->duration.has_value()
-          ? last->start + *last->duration - context.job.delay()
-          : absl::InfinitePast();
-  if (ticks.count == 0 || busy_until < ticks.first)
-    return status_.Drop(ticks, JobDrop::kMissed, context.port);
-  JobDrop during = ticks;
-  JobDrop after = plan_.Between(busy_until, ticks.last);
-  // Across an edit, `ticks` were counted by another schedule.
-  after.count = std::min(after.count, ticks.count - 1);
-  if (after.count > 0) {
-    during.count -= after.count;
-    during.last = std::max(ticks.first, context.job.schedule.UpTo(busy_until));
-  }
-  status_.Drop(during, JobDrop::kOverlap, context.port);
-  status_.Drop(after, JobDrop::kMissed, context.port);
-}
-
 void JobTenure::Describe(const Context& context) {
   const JobOptions& job = context.job;
-  const std::optional<absl::Time> restart = plan_.FindRestart(context.now.wall);
-  status_.Describe(
-      job, (restart.has_value() ? job.schedule.After(*restart) : plan_.next()) +
-               job.delay());
+  const std::optional<absl::Time> restart =
+      plan().FindRestart(context.now.wall);
+  absl::Time next =
+      (restart.has_value() ? job.schedule.After(*restart) : plan().next()) +
+      job.delay();
+  // The ticks that a run has outlasted stay overdue, which raises an alert.
+  const JobStatus& status = status_.status();
+  if (is_running() && status.schedule == job.schedule.text() &&
+      status.zone == job.schedule.zone_name())
+    next = std::min(next, status.next_tick.value_or(next));
+  status_.Describe(job, next);
 }
 
 // --- Recording and claiming it -----------------------------------------------
@@ -321,8 +272,10 @@ bool JobTenure::OnAnswer(const Context& context, RequestId request,
                          const Answer& answer) {
   if (request != request_) {
     return lease_.OnAnswer(request, answer) ||
-           status_.OnAnswer(context.now, request, answer,
-                            lease_.AllowsStart(context.now.fast), context.port);
+           status_.OnAnswer(
+               context.now, request, answer,
+               lease_.AllowsStart(context.now.fast), context.port,
+               [&](JobStatus& stored) { FollowPredecessor(context, stored); });
   }
   request_ = RequestId();
   if (answer.outcome != Outcome::kOk) obstacle_ = answer.text;
@@ -353,51 +306,35 @@ void JobTenure::OnConfirmed(const Context& context, const Answer& lock) {
     if (!successor.empty()) return End(context, {std::move(successor)});
   }
   if (run_.has_value() && !IsTick(*run_)) return Claim(context);
-  passed_ = plan_.Between(plan_.last(), run_.has_value()
-                                            ? run_->tick - absl::Nanoseconds(1)
-                                            : restart_);
-  if (!run_.has_value()) ReportRestart(context);
-  const std::string former_record = plan_.record();
-  plan_.Record(run_.has_value() ? run_->tick : restart_);
-  if (!run_.has_value()) status_.MoveRetry(former_record, plan_.record());
+  ledger_.Begin(ForLedger(context),
+                run_.has_value()
+                    ? TickLedger::Move{.to = run_->tick, .starts = true}
+                    : pass_);
+  Enter(State::kRecording);
   WriteRecord(context);
 }
 
-// No record tells whether such a tick has run, or was in force.
-void JobTenure::ReportRestart(const Context& context) const {
-  const auto& [now, job, port] = context;
-  const absl::Time tick = job.schedule.UpTo(restart_);
-  const bool is_recorded = tick <= plan_.last() && plan_.last() <= restart_;
-  if (is_recorded || tick + job.delay() <= loaded_at_) return;
-  port.Trace(job.name,
-             absl::StrCat(NameRun(tick, 1),
-                          " is skipped unless it has run already: the ticks of "
-                          "a new job or schedule count from its first record"));
-}
-
 void JobTenure::WriteRecord(const Context& context) {
-  Enter(State::kRecording);
   request_ = context.port.Submit(
       context.job.name,
-      SetValueRequest{key_, lease_.token(), plan_.record(), /*stays=*/true});
+      SetValueRequest{key_, lease_.token(), plan().record(), /*stays=*/true});
 }
 
 void JobTenure::OnRecorded(const Context& context, const Answer& answer) {
   if (answer.outcome == Outcome::kNotHeld) return lease_.NoteLost();
   if (answer.outcome == Outcome::kOk) {
+    not_before_ = FastInstant();
     stuck_at_ = FastInstant::Never();
-    if (run_.has_value() && context.job.policy.missed != MissedTicks::kRunAll) {
-      DropMissed(context, passed_);
-    } else {
-      status_.Drop(passed_, JobDrop::kChanged, context.port);
-    }
+    ledger_.Commit(ForLedger(context));
+    if (state_ == State::kRunning) return;
     if (run_.has_value()) return Claim(context);
     Describe(context);
     return Enter(State::kIdle);
   }
-  due_ = context.now.fast + kRecordFailurePause;
-  if (answer.outcome != Outcome::kBusy) return;
-  due_ = context.now.fast + context.job.policy.ttl / 3;
+  const bool is_full = answer.outcome == Outcome::kBusy;
+  due_ = not_before_ = context.now.fast + (is_full ? context.job.policy.ttl / 3
+                                                   : kRecordFailurePause);
+  if (!is_full) return;
   context.port.out().messages.push_back(
       {context.job.name,
        absl::StrCat("cannot record a tick in ", key_, ": ", answer.text),
@@ -420,7 +357,7 @@ void JobTenure::Claim(const Context& context) {
     // It must not hold up a tick.
     patience = std::min(
         patience,
-        std::max(plan_.next() + job.delay() - now.wall, kFirstDelayMax));
+        std::max(plan().next() + job.delay() - now.wall, kFirstDelayMax));
   }
   claim_ends_at_ = now.fast + patience;
   Enter(State::kClaiming, claim_ends_at_);
@@ -451,16 +388,10 @@ bool JobTenure::StepClaiming(const Context& context) {
 
 void JobTenure::AbandonClaim(const Context& context) {
   const auto& [now, job, port] = context;
-  const JobStatus& status = status_.status();
   status_.EndClaim(/*starts=*/false);
   if (IsTick(*run_)) {
-    const absl::Time resumed_at = status.retired_at.has_value()
-                                      ? now.wall
-                                      : status.resumed_at.value_or(now.wall);
-    plan_.SkipTo(std::min(resumed_at, now.wall) - job.delay());
-    status_.Drop(plan_.Between(run_->tick - absl::Nanoseconds(1), plan_.last()),
-                 JobDrop::kRetired, port);
-  } else if (run_->attempt > 1 && plan_.next() + job.delay() <= now.wall) {
+    ledger_.DropRetired(ForLedger(context), run_->tick);
+  } else if (run_->attempt > 1 && plan().next() + job.delay() <= now.wall) {
     // Ticks must not depend on the status.
     status_.DropRetry(JobDrop::kReplaced, port);
   }
@@ -507,6 +438,28 @@ void JobTenure::GuardRun(const Context& context) {
     end_at(*stop_by_, RunPhase::kShutDown, EndProcesses::Cause::kShutdown);
 }
 
+// A runner that is stopping leaves the ticks to the next one, which may have
+// another schedule. A clock that has been set must not move the record (J4).
+void JobTenure::PassTicksOfRun(const Context& context) {
+  const auto& [now, job, port] = context;
+  if (request_ != RequestId() || !lease_.AllowsStart(now.fast)) return;
+  if (!ledger_.has_open_move()) {
+    if (stop_by_.has_value() || has_clock_stepped_) return;
+    const std::optional<TickLedger::Move> pass =
+        ledger_.FindPass(ForLedger(context), /*is_running=*/true);
+    if (!pass.has_value()) {
+      const absl::Time wall = now.wall - job.delay();
+      const absl::Time next =
+          plan().next() > wall ? plan().next() : plan().NextExpiry();
+      if (next > wall) due_ = std::min(due_, now.fast + (next - wall));
+      return;
+    }
+    ledger_.Begin(ForLedger(context), *pass);
+  }
+  if (not_before_ <= now.fast) return WriteRecord(context);
+  due_ = std::min(due_, not_before_);
+}
+
 void JobTenure::OnRunEnded(const Context& context, int exit_code, RunEnd end) {
   const auto& [now, job, port] = context;
   if (!is_running()) return;
@@ -523,7 +476,7 @@ void JobTenure::OnRunEnded(const Context& context, int exit_code, RunEnd end) {
   std::optional<JobRetry> retry;
   if (exit_code != 0 && !is_interrupted && !is_cut_short &&
       state_ == State::kRunning && run_->attempt <= job.policy.retries) {
-    retry = {now.wall + job.policy.retry_delay, plan_.record()};
+    retry = {now.wall + job.policy.retry_delay, plan().record()};
   }
   if (exit_code != 0 && !is_interrupted) {
     Say(context, "tick ", InWords(run_->tick),
@@ -549,8 +502,18 @@ void JobTenure::OnRunEnded(const Context& context, int exit_code, RunEnd end) {
       exit_code,
       is_interrupted ? std::nullopt : std::optional(now.fast - started_at_),
       std::move(retry));
+  if (IsTick(*run_)) ledger_.NoteRunEnded(ForLedger(context), run_->tick);
   if (state_ != State::kRunning) return;
-  Enter(State::kIdle);
+  if (ledger_.has_open_move()) {
+    // The write that began during the run continues.
+    run_.reset();
+    state_ = State::kRecording;
+    due_ = request_ == RequestId() ? not_before_ : FastInstant::Never();
+    stuck_at_ = now.fast + job.policy.ttl;
+  } else {
+    Describe(context);
+    Enter(State::kIdle);
+  }
   if (end == RunEnd::kNotStarted)
     Resign(context, "the run could not be started");
 }
@@ -568,9 +531,9 @@ void JobTenure::Resign(const Context& context, absl::string_view why) {
 void JobTenure::ReportUnstarted(const Context& context) {
   if (!run_.has_value() || run_->attempt > 1) return;
   if (state_ == State::kClaiming && IsTick(*run_)) {
-    status_.Drop({run_->tick, run_->tick, 1}, JobDrop::kStopped, context.port);
+    ledger_.DropStopped(ForLedger(context), run_->tick);
   } else if (state_ == State::kClaiming || state_ == State::kRecording) {
-    TraceUnstarted(context, run_->tick, 1);
+    context.port.Trace(context.job.name, DescribeUnstarted(run_->tick, 1));
   }
 }
 
@@ -595,14 +558,12 @@ bool JobTenure::StepEnding(const Context& context) {
   // There may be no next runner, or it may not find the retry in the status.
   // Even a chosen successor may be stopping.
   const JobStatus& status = status_.status();
-  if (status.retry.has_value())
-    TraceUnstarted(context, status.last()->tick, status.last()->attempt + 1);
-  if (ending_.successor.empty()) {
-    const JobDrop due =
-        plan_.Between(plan_.last(), context.now.wall - context.job.delay());
-    if (due.count > 0 && !status.retired_at.has_value())
-      TraceUnstarted(context, due.first, 1, due.count);
+  if (status.retry.has_value()) {
+    context.port.Trace(
+        context.job.name,
+        DescribeUnstarted(status.last()->tick, status.last()->attempt + 1));
   }
+  if (ending_.successor.empty()) ledger_.LogDueTicks(ForLedger(context));
   status_.Close(context.port);
   Enter(State::kOver);
   return true;

@@ -11,7 +11,7 @@
 #include "engine/jobs/job_options.h"
 #include "engine/jobs/job_port.h"
 #include "engine/jobs/status_keeper.h"
-#include "engine/jobs/tick_plan.h"
+#include "engine/jobs/tick_ledger.h"
 
 namespace cachalot {
 
@@ -34,12 +34,13 @@ class JobTenure {
     bool is_stop = false;   // which a reload takes back
   };
 
-  // `loaded_at`: since when this process has had the job's schedule.
   JobTenure(const Context& context, const std::string& host,
-            const Answer& grant, absl::Time loaded_at);
+            const Answer& grant, const JobLoad& load);
 
   // Each of these is followed by Advance().
   void Reconfigure(const Context& context);
+  // A reload has put the job back after it had removed it.
+  void Enable(const Context& context) { ledger_.Enable(ForLedger(context)); }
   // No run begins, and the current one ends at `by`. Nothing: the job goes on.
   void Stop(std::optional<FastInstant> by) { stop_by_ = by; }
   // False if the answer is to another request.
@@ -58,6 +59,9 @@ class JobTenure {
   FastInstant NextDeadline() const;
 
   FencingToken token() const { return lease_.token(); }
+  std::optional<absl::Time> known_record() const {
+    return ledger_.known_record();
+  }
   bool is_running() const { return phase_ != RunPhase::kNone; }
   // Set when the lock is to be released. The tenure then does nothing more.
   const Ending* ending() const {
@@ -72,8 +76,8 @@ class JobTenure {
     kConfirming,  // it reads the lock, which shows a quorum and the standbys
     kRecording,   // it writes the record
     kClaiming,    // it enters the run into the status
-    kRunning,
-    kEnding,  // it waits for the job's processes, and for the status
+    kRunning,     // it also records the ticks that expire meanwhile
+    kEnding,      // it waits for the job's processes, and for the status
     kOver,
   };
 
@@ -87,13 +91,15 @@ class JobTenure {
   bool StepClaiming(const Context& context);
   bool StepEnding(const Context& context);
 
-  void FollowPredecessor(const Context& context);
+  TickLedger::Context ForLedger(const Context& context) {
+    return {context.now, context.job, context.port, status_};
+  }
+  const TickPlan& plan() const { return ledger_.plan(); }
+  void FollowPredecessor(const Context& context, JobStatus& stored);
   FastInstant StatusAwaitedUntil(const Context& context) const;
   FastInstant CutOffAt() const;
-  void DropMissed(const Context& context, const JobDrop& ticks);
   void AbandonClaim(const Context& context);
   void ReportUnstarted(const Context& context);
-  void ReportRestart(const Context& context) const;
   std::optional<JobRun> FindDueRun(const Context& context);
   std::optional<absl::Time> FindRetryTime(const Context& context);
   void OnConfirmed(const Context& context, const Answer& lock);
@@ -102,6 +108,7 @@ class JobTenure {
   void Claim(const Context& context);
   void Start(const Context& context);
   void GuardRun(const Context& context);
+  void PassTicksOfRun(const Context& context);
   void End(const Context& context, Ending ending);
   void Resign(const Context& context, absl::string_view why);
   void Describe(const Context& context);
@@ -109,10 +116,8 @@ class JobTenure {
 
   std::string key_;
   JobLease lease_;
-  TickPlan plan_;
-  absl::Time inherited_record_;
-  absl::Time loaded_at_;
   StatusKeeper status_;
+  TickLedger ledger_;
   FastInstant began_;
   bool has_clock_stepped_ = false;
   std::optional<FastInstant> stop_by_;
@@ -120,11 +125,9 @@ class JobTenure {
   State state_ = State::kIdle;
   FastInstant due_;    // of the state
   RequestId request_;  // that the state awaits
-  // From kConfirming on. Without a run, `restart_` is recorded.
+  // From kConfirming on. Without a run, `pass_` is recorded.
   std::optional<JobRun> run_;
-  absl::Time restart_;
-  JobDrop
-      passed_;  // the ticks over which the record that is being written passes
+  TickLedger::Move pass_;
   // The runner resigns unless the record is written by then.
   FastInstant stuck_at_ = FastInstant::Never();
   std::string obstacle_;

@@ -24,8 +24,12 @@ constexpr absl::Duration kClockCheckInterval = absl::Seconds(1);
 
 }  // namespace
 
-ScheduledJob::ScheduledJob(JobOptions options, std::string host)
-    : options_(std::move(options)), host_(std::move(host)) {
+ScheduledJob::ScheduledJob(const JobTime& now, JobOptions options,
+                           std::string host, bool is_added)
+    : options_(std::move(options)),
+      host_(std::move(host)),
+      load_{.loaded_at = now.wall} {
+  if (is_added) load_.added_at = now.wall;
   ApplyDefaults();
 }
 
@@ -44,8 +48,13 @@ std::string ScheduledJob::key() const { return kCronPrefix + options_.name; }
 void ScheduledJob::Reconfigure(const JobTime& now, JobOptions options,
                                JobPort& port) {
   const std::string owner = options_.policy.owner;
-  if (options.schedule.Fingerprint() != options_.schedule.Fingerprint())
-    loaded_at_ = now.wall;
+  // The times below are read from the clock as it is after a step.
+  CheckClock(now, port);
+  const bool is_added = stop_by_.has_value();
+  if (is_added) load_.added_at = now.wall;
+  if (is_added ||
+      options.schedule.Fingerprint() != options_.schedule.Fingerprint())
+    load_.loaded_at = now.wall;
   options_ = std::move(options);
   ApplyDefaults();
   stop_by_.reset();
@@ -56,6 +65,7 @@ void ScheduledJob::Reconfigure(const JobTime& now, JobOptions options,
   if (state_ == State::kPaused) due_ = FastInstant();
   if (!tenure_.has_value()) return;
   tenure_->Reconfigure({now, options_, port});
+  if (is_added) tenure_->Enable({now, options_, port});
   tenure_->Stop(std::nullopt);
 }
 
@@ -78,7 +88,7 @@ bool ScheduledJob::OnAnswer(const JobTime& now, RequestId request,
   if (command_check_.OnAnswer(now, options_, host_, request, answer, port))
     return true;
   if (request == inspection_) {
-    CompareSchedules(answer, port);
+    OnInspected(now, answer, port);
   } else if (request != request_) {
     return tenure_.has_value() &&
            tenure_->OnAnswer({now, options_, port}, request, answer);
@@ -95,7 +105,7 @@ void ScheduledJob::OnAcquired(const JobTime& now, const Answer& answer,
   if (answer.outcome == Outcome::kOk) {
     state_ = State::kRunner;
     tenure_.emplace(JobTenure::Context{now, options_, port}, host_, answer,
-                    loaded_at_.value_or(now.wall));
+                    load_);
     return;
   }
   state_ = State::kPaused;
@@ -115,14 +125,19 @@ void ScheduledJob::OnAcquired(const JobTime& now, const Answer& answer,
       port);
 }
 
-void ScheduledJob::CompareSchedules(const Answer& lock, JobPort& port) {
+void ScheduledJob::OnInspected(const JobTime& now, const Answer& lock,
+                               JobPort& port) {
   if (state_ != State::kStandby || lock.outcome != Outcome::kOk ||
       lock.values.empty() || lock.locks.empty() ||
-      lock.locks.front().token.IsNone() ||
-      !TickPlan(options_.schedule, options_.policy.missed, lock.values.front())
-           .is_of_other_schedule()) {
+      lock.locks.front().token.IsNone()) {
     return;
   }
+  // The job has a runner, so a reload has added only a standby.
+  load_.added_at.reset();
+  const TickPlan plan(options_.schedule, options_.policy.missed,
+                      lock.values.front());
+  NoteRecord(now, plan.last());
+  if (!plan.is_of_other_schedule()) return;
   Warn({options_.name,
         absl::StrCat(
             "warning: the runner of ", key(),
@@ -130,6 +145,12 @@ void ScheduledJob::CompareSchedules(const Answer& lock, JobPort& port) {
             options_.schedule.text(),
             "\"; compare with `cachalot jobs`, and correct one of them")},
        port);
+}
+
+void ScheduledJob::NoteRecord(const JobTime& now,
+                              std::optional<absl::Time> record) {
+  if (record.has_value() && *record <= now.wall + kClockErrorMax)
+    load_.known_record = record;
 }
 
 void ScheduledJob::Warn(JobMessage message, JobPort& port) {
@@ -170,12 +191,14 @@ void ScheduledJob::CheckClock(const JobTime& now, JobPort& port) {
   clock_checked_at_ = now.fast;
   if (absl::AbsDuration(step) <= kClockErrorMax) return;
   stays_out_until_ = now.fast + options_.policy.ttl;
+  // A machine may set its clock by years just after it has booted.
+  load_.loaded_at += step;
+  if (load_.added_at.has_value()) *load_.added_at += step;
   if (tenure_.has_value()) tenure_->OnClockStepped();
   LeaveQueue(port);
 }
 
 void ScheduledJob::Advance(const JobTime& now, JobPort& port) {
-  if (!loaded_at_.has_value()) loaded_at_ = now.wall;
   CheckClock(now, port);
   const JobPolicy& policy = options_.policy;
   if (tenure_.has_value()) {
@@ -190,6 +213,7 @@ void ScheduledJob::Advance(const JobTime& now, JobPort& port) {
     state_ = State::kReleasing;
     due_ = now.fast + kReleaseWaitMax;
     pause_ = ending->pause;
+    NoteRecord(now, tenure_->known_record());
     tenure_.reset();
   }
   if (state_ == State::kReleasing && due_ <= now.fast) {

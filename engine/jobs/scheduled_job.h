@@ -17,7 +17,9 @@ namespace cachalot {
 // holds the lock, and releases it.
 class ScheduledJob {
  public:
-  ScheduledJob(JobOptions options, std::string host);
+  // `is_added`: by a reload, and not by the start of the process.
+  ScheduledJob(const JobTime& now, JobOptions options, std::string host,
+               bool is_added);
 
   // Each of these is followed by Advance().
   void Reconfigure(const JobTime& now, JobOptions options, JobPort& port);
@@ -54,14 +56,15 @@ class ScheduledJob {
   void OnAcquired(const JobTime& now, const Answer& answer, JobPort& port);
   void CheckClock(const JobTime& now, JobPort& port);
   void LeaveQueue(JobPort& port);
-  void CompareSchedules(const Answer& lock, JobPort& port);
+  void OnInspected(const JobTime& now, const Answer& lock, JobPort& port);
+  void NoteRecord(const JobTime& now, std::optional<absl::Time> record);
   // Unless it repeats the last warning.
   void Warn(JobMessage message, JobPort& port);
   std::string key() const;
 
   JobOptions options_;
   std::string host_;
-  std::optional<absl::Time> loaded_at_;  // of the schedule
+  JobLoad load_;
   std::optional<FastInstant> stop_by_;
   State state_ = State::kPaused;
   FastInstant due_;

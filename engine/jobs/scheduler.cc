@@ -30,13 +30,15 @@ void Scheduler::ForEachJob(const JobTime& now, const auto& tell) {
 
 void Scheduler::Configure(const JobTime& now, std::vector<JobOptions> jobs) {
   if (is_stopped_) return;
+  const bool is_reload = std::exchange(is_configured_, true);
   std::set<std::string> names;
   for (JobOptions& options : jobs) {
     const std::string& name = *names.insert(options.name).first;
     if (const auto known = jobs_.find(name); known != jobs_.end()) {
       known->second.job.Reconfigure(now, std::move(options), port_);
     } else {
-      jobs_.emplace(name, Entry{ScheduledJob(std::move(options), host_)});
+      jobs_.emplace(
+          name, Entry{ScheduledJob(now, std::move(options), host_, is_reload)});
     }
   }
   ForEachJob(now, [&](const std::string& name, ScheduledJob& job) {

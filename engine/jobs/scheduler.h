@@ -31,7 +31,8 @@ class Scheduler {
   explicit Scheduler(std::string host) : host_(std::move(host)) {}
 
   // Replaces the set of jobs, and ends no run. A job that is left out keeps its
-  // lock until its current run has ended. REQUIRES: their names differ.
+  // lock until its current run has ended. A job that a later call adds begins
+  // with its next tick. REQUIRES: their names differ.
   void Configure(const JobTime& now, std::vector<JobOptions> jobs);
   // Releases all locks. A current run has `drain` to finish.
   void Stop(const JobTime& now, absl::Duration drain);
@@ -77,6 +78,7 @@ class Scheduler {
   Jobs jobs_;
   absl::btree_set<std::pair<FastInstant, std::string>> timers_;
   size_t locks_ = 0;  // how many jobs have theirs
+  bool is_configured_ = false;
   bool is_stopped_ = false;
 
   // One watch shows the orders for all jobs. While it fails, each job reads its

@@ -61,6 +61,10 @@ void StatusKeeper::DescribeCommand(uint64_t command) {
   if (std::exchange(own_.command, command) != command) ++version_;
 }
 
+void StatusKeeper::SetAccountedThrough(absl::Time time) {
+  if (std::exchange(own_.accounted_through, time) != time) ++version_;
+}
+
 void StatusKeeper::BeginClaim(const JobRun& run, absl::Time due) {
   claim_ = Claim::kPending;
   claimed_ = run;
@@ -164,8 +168,8 @@ FastInstant StatusKeeper::NextDeadline() const {
 }
 
 bool StatusKeeper::OnAnswer(const JobTime& now, RequestId request,
-                            const Answer& answer, bool has_lock,
-                            JobPort& port) {
+                            const Answer& answer, bool has_lock, JobPort& port,
+                            Inheritor inherit) {
   if (request != request_) return false;
   const State state = std::exchange(state_, State::kIdle);
   if (answer.outcome != Outcome::kOk) {
@@ -174,7 +178,7 @@ bool StatusKeeper::OnAnswer(const JobTime& now, RequestId request,
     OnRead(StatusIn(answer), port);
   } else if (state == State::kLocking) {
     status_token_ = answer.token;
-    OnLocked(now, StatusIn(answer), has_lock, port);
+    OnLocked(now, StatusIn(answer), has_lock, port, inherit);
   } else {
     written_ = writing_;
     is_denied_ = false;
@@ -192,14 +196,17 @@ void StatusKeeper::OnRead(JobStatus&& stored, JobPort& port) {
 }
 
 void StatusKeeper::OnLocked(const JobTime& now, JobStatus&& stored,
-                            bool has_lock, JobPort& port) {
+                            bool has_lock, JobPort& port, Inheritor inherit) {
   // A successor has the job. But a runner that has just got the job's lock is
   // the latest, whatever a restore or a person has stored.
   if (stored.token > own_.token && (!has_lock || written_ != 0)) {
     not_before_ = now.fast + kStatusFailurePause;
     return;
   }
-  if (!std::exchange(has_inherited_, true)) Inherit(stored, port);
+  if (!std::exchange(has_inherited_, true)) {
+    inherit(stored);
+    Inherit(stored, port);
+  }
   TakeOrders(stored, port);
   if (claim_ == Claim::kPending || claim_ == Claim::kWriting)
     DecideClaim(now.wall);
@@ -211,7 +218,6 @@ void StatusKeeper::OnLocked(const JobTime& now, JobStatus&& stored,
 }
 
 void StatusKeeper::Inherit(JobStatus stored, JobPort& port) {
-  predecessor_ = {stored.schedule, stored.next_tick, stored.schedule_note};
   if (stored.current.has_value()) {
     const JobRun& run = *stored.current;
     port.Trace(job_, absl::StrCat(NameRun(run.tick, run.attempt),

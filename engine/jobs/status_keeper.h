@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/jobs/job_options.h"
@@ -31,28 +31,22 @@ class StatusKeeper {
     kForbidden,
   };
 
-  // What the former runner has reported.
-  struct Predecessor {
-    std::string schedule;
-    std::optional<absl::Time> next_tick;
-    std::optional<ScheduleNote> note;
-  };
+  // Reads and completes the former runner's status, before this runner adds its
+  // own part and first writes it.
+  using Inheritor = absl::FunctionRef<void(JobStatus&)>;
 
   StatusKeeper(const std::string& job, FencingToken token, std::string host);
 
   // The runner's part, and the orders as they were last read.
   const JobStatus& status() const { return own_; }
   bool has_inherited() const { return has_inherited_; }
-  // Once, when it has inherited.
-  std::optional<Predecessor> TakePredecessor() {
-    return std::exchange(predecessor_, std::nullopt);
-  }
   // Nothing is left to write, as far as it can be written.
   bool is_written() const { return is_denied_ || written_ == version_; }
   bool is_denied() const { return is_denied_; }
 
   void Describe(const JobOptions& job, absl::Time next_tick);
   void DescribeCommand(uint64_t command);
+  void SetAccountedThrough(absl::Time time);
   // `due` is when the run should have started.
   void BeginClaim(const JobRun& run, absl::Time due);
   Claim claim() const { return claim_; }
@@ -75,7 +69,7 @@ class StatusKeeper {
   // False if the answer is to another request. `has_lock`: the job's lock is
   // known to be valid.
   bool OnAnswer(const JobTime& now, RequestId request, const Answer& answer,
-                bool has_lock, JobPort& port);
+                bool has_lock, JobPort& port, Inheritor inherit);
   // Gives up the lock of the status.
   void Close(JobPort& port);
   FastInstant NextDeadline() const;
@@ -85,7 +79,7 @@ class StatusKeeper {
 
   void OnRead(JobStatus&& stored, JobPort& port);
   void OnLocked(const JobTime& now, JobStatus&& stored, bool has_lock,
-                JobPort& port);
+                JobPort& port, Inheritor inherit);
   void Inherit(JobStatus stored, JobPort& port);
   void TakeOrders(const JobStatus& stored, JobPort& port);
   void DecideClaim(absl::Time now);
@@ -96,7 +90,6 @@ class StatusKeeper {
   std::string key_;
   JobStatus own_;
   bool has_inherited_ = false;  // what earlier runners have stored
-  std::optional<Predecessor> predecessor_;
   // `version_` counts the changes of `own_`. The others are earlier counts.
   uint64_t version_ = 1;
   uint64_t writing_ = 0;

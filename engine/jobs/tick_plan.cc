@@ -122,9 +122,32 @@ std::optional<absl::Time> TickPlan::FindRestart(absl::Time now) const {
   return std::nullopt;
 }
 
-std::optional<absl::Time> TickPlan::FindDue(absl::Time now) {
+std::optional<absl::Time> TickPlan::FindDue(absl::Time now) const {
   if (next_ > now) return std::nullopt;
   if (missed_ == MissedTicks::kRunAll) return next_;
+  const absl::Time latest = LatestDue(now);
+  if (missed_ == MissedTicks::kRunOnce || now - latest < kSkippedAge)
+    return latest;
+  return std::nullopt;
+}
+
+std::optional<absl::Time> TickPlan::FindExpired(absl::Time now) const {
+  if (next_ > now || NextExpiry() > now) return std::nullopt;
+  const std::optional<absl::Time> due = FindDue(now);
+  if (!due.has_value()) return LatestDue(now);
+  const JobDrop replaced = Between(last_, *due - absl::Nanoseconds(1));
+  return replaced.count > 0 ? std::optional(replaced.last) : std::nullopt;
+}
+
+absl::Time TickPlan::NextExpiry() const {
+  if (missed_ == MissedTicks::kRunAll || next_ == absl::InfiniteFuture())
+    return absl::InfiniteFuture();
+  return missed_ == MissedTicks::kSkip
+             ? std::min(After(next_), next_ + kSkippedAge)
+             : After(next_);
+}
+
+absl::Time TickPlan::LatestDue(absl::Time now) const {
   absl::Time latest = std::max(next_, schedule_.UpTo(now));
   // Before a change, that one may be a tick of the new schedule alone.
   for (int step = 0; !eras_.empty() && latest > next_ &&
@@ -134,10 +157,7 @@ std::optional<absl::Time> TickPlan::FindDue(absl::Time now) {
                  ? schedule_.UpTo(latest - absl::Nanoseconds(1))
                  : next_;
   }
-  if (missed_ == MissedTicks::kRunOnce || now - latest < kSkippedAge)
-    return latest;
-  MoveTo(latest);
-  return std::nullopt;
+  return latest;
 }
 
 bool TickPlan::MaySkip(absl::Time now) const {

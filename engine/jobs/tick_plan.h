@@ -43,10 +43,14 @@ class TickPlan {
   // The time from which ticks count, if the record is missing, too far ahead or
   // of another schedule. It must be recorded before any tick.
   std::optional<absl::Time> FindRestart(absl::Time now) const;
-  // The tick to record and run. Passes over those that MissedTicks drops.
+  // The tick to record and run. Nothing if MissedTicks drops all that are due.
   // REQUIRES: no restart is due.
-  std::optional<absl::Time> FindDue(absl::Time now);
-  // Whether FindDue() may pass over ticks without returning a later one.
+  std::optional<absl::Time> FindDue(absl::Time now) const;
+  // The last tick that MissedTicks drops even if a run can start at once.
+  std::optional<absl::Time> FindExpired(absl::Time now) const;
+  // When the next tick expires unless it starts.
+  absl::Time NextExpiry() const;
+  // Whether the next tick has expired by its age.
   bool MaySkip(absl::Time now) const;
   // Returns the new record.
   const std::string& Record(absl::Time time);
@@ -56,6 +60,7 @@ class TickPlan {
   // The ticks in (`after`, `through`] of the schedule that applied at the time.
   JobDrop Between(absl::Time after, absl::Time through) const;
 
+  const CronSchedule& schedule() const { return schedule_; }
   const std::string& record() const { return record_; }
   absl::Time last() const { return last_; }
   absl::Time next() const { return next_; }
@@ -68,6 +73,7 @@ class TickPlan {
     absl::Time until;
   };
 
+  absl::Time LatestDue(absl::Time now) const;
   void MoveTo(absl::Time last);
   absl::Time After(absl::Time time) const;
 

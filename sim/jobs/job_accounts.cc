@@ -124,25 +124,4 @@ Complaint CheckAccounts(JobStage& stage, const JobOptions& job) {
              CheckLog(judge, job)));
 }
 
-Complaint CheckTicks(JobJudge& judge, const JobOptions& job) {
-  std::vector<absl::Time> started;
-  for (const SimulatedRun& run : judge.RunsOf(job.name)) {
-    if (!run.order.is_triggered && run.order.attempt == 1)
-      started.push_back(run.order.tick);
-  }
-  if (started.empty()) return "no tick has started";
-  for (absl::Time tick = started.front(); tick <= started.back();
-       tick = job.schedule.After(tick)) {
-    const auto traces =
-        absl::c_count(started, tick) +
-        absl::c_count_if(judge.DropsOf(job.name), [tick](const JobDrop& drop) {
-          return Covers(drop, tick, 1);
-        });
-    if (traces != 1)
-      return Say(NameRun(tick, 1), " has started or been dropped ", traces,
-                 " times");
-  }
-  return std::nullopt;
-}
-
 }  // namespace cachalot::sim

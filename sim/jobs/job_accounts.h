@@ -11,10 +11,6 @@ namespace cachalot::sim {
 // REQUIRES: its runners have stopped, and each could write its status.
 Complaint CheckAccounts(JobStage& stage, const JobOptions& job);
 
-// Between the first and the last run, each tick must have started or been
-// reported, exactly once. REQUIRES: the job has had one schedule.
-Complaint CheckTicks(JobJudge& judge, const JobOptions& job);
-
 }  // namespace cachalot::sim
 
 #endif  // SIM_JOBS_JOB_ACCOUNTS_H_

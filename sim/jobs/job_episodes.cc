@@ -1,5 +1,6 @@
 #include "sim/jobs/job_episodes.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -7,14 +8,22 @@
 #include "sim/checkers/complaint.h"
 #include "sim/jobs/end_judge.h"
 #include "sim/jobs/job_accounts.h"
+#include "sim/jobs/tick_sum.h"
 
 namespace cachalot::sim {
 
 RunnerProcess& JobScene::Start(size_t place, Obstacle obstacle) {
+  loaded_at = std::min(loaded_at, stage.wall());
   stage.StartRunner(place, {job});
   stage.runner(place).set_obstacle(std::move(obstacle));
   Wait(absl::Milliseconds(50));
   return stage.runner(place);
+}
+
+void JobScene::WaitForTicks(uint64_t count) {
+  absl::Time tick = stage.wall();
+  for (uint64_t i = 0; i < count; ++i) tick = job.schedule.After(tick);
+  Wait(tick + absl::Milliseconds(1) - stage.wall());
 }
 
 bool JobScene::Await(absl::string_view claim, absl::Duration bound,
@@ -62,12 +71,27 @@ void JobScene::Audit() {
     simulation.Complain(Say("the job ", job.name, ": ", *complaint));
 }
 
+void JobScene::DemandTickSum() {
+  if (!stage.StopRunners()) return;
+  const TickSum sum = {job.name, job.schedule, loaded_at - job.delay()};
+  simulation.Complain(
+      Either(sum.CheckLog(stage.judge()), sum.CheckHistory(status())));
+  // In the episodes, each runner stores the runs that it starts.
+  for (const JobDrop& drop : stage.judge().DropsOf(job.name)) {
+    for (const SimulatedRun& run : runs()) {
+      Demand(drop.reason != JobDrop::kUnreported ||
+                 run.order.tick < drop.first || run.order.tick > drop.last,
+             "no run is unreported");
+    }
+  }
+}
+
 void JobEpisodes::Start(Simulation& simulation) {
   stage_.Open();
   const absl::Time began = stage_.wall();
   uint64_t number = 0;
-  for (const auto list :
-       {ListRoutineEpisodes, ListObstacleEpisodes, ListCalendarEpisodes}) {
+  for (const auto list : {ListRoutineEpisodes, ListObstacleEpisodes,
+                          ListCalendarEpisodes, ListLedgerEpisodes}) {
     for (const JobEpisode& episode : list()) {
       if (simulation.has_failed()) break;
       simulation.set_subject(Say("the job episode \"", episode.name, "\""));

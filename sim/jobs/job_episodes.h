@@ -25,6 +25,8 @@ struct JobScene {
   // Returns when it is the job's runner or a standby.
   RunnerProcess& Start(size_t place, Obstacle obstacle = {});
   void Wait(absl::Duration time) { simulation.Wait(time); }
+  // Returns just after the last of them.
+  void WaitForTicks(uint64_t count);
   // These return whether the run goes on. JobStage::kPromptBound is added to
   // each bound.
   bool Demand(bool is_true, absl::string_view claim) {
@@ -39,6 +41,8 @@ struct JobScene {
   void DemandDropped(absl::string_view reason, uint64_t count);
   // Stops the runners, and calls CheckAccounts().
   void Audit();
+  // Stops the runners, and checks the TickSum since the episode began.
+  void DemandTickSum();
 
   const JobJudge::Runs& runs() { return stage.judge().RunsOf(job.name); }
   JobStatus status() { return stage.ReadStatus(job.name); }
@@ -47,6 +51,8 @@ struct JobScene {
   JobStage& stage;
   Chance chance;
   JobOptions job;
+  // When the first runner was started.
+  absl::Time loaded_at = absl::InfiniteFuture();
 };
 
 struct JobEpisode {
@@ -55,6 +61,7 @@ struct JobEpisode {
 };
 
 std::vector<JobEpisode> ListCalendarEpisodes();
+std::vector<JobEpisode> ListLedgerEpisodes();
 std::vector<JobEpisode> ListObstacleEpisodes();
 std::vector<JobEpisode> ListRoutineEpisodes();
 

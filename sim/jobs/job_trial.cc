@@ -45,6 +45,7 @@ void JobTrial::Start(Simulation& /*simulation*/) {
   for (const auto episode : episodes) {
     chance_.BeginItem();
     if (!simulation_.has_failed()) (this->*episode)();
+    CheckHistories();
   }
   StopAll();
   stage_.Close();
@@ -65,8 +66,10 @@ void JobTrial::DrawJobs() {
     if (chance_.Happens(Rate::Percent(40)))
       policy.time_limit = absl::Seconds(1);
     if (chance_.Happens(Rate::Percent(30))) policy.spread = absl::Seconds(1);
+    const JobOptions job = {absl::StrCat("job", i), Every(interval), policy};
+    const absl::Time loaded_at = stage_.wall() + kSkewMax;
     jobs_.push_back(
-        {{absl::StrCat("job", i), Every(interval), policy}, interval});
+        {job, interval, {job.name, job.schedule, loaded_at - job.delay()}});
   }
 }
 
@@ -123,6 +126,14 @@ void JobTrial::DemandTraces(absl::Time from) {
          tick = shared.After(tick)) {
       simulation_.Complain(stage_.judge().CheckTrace(job.options.name, tick));
     }
+  }
+}
+
+void JobTrial::CheckHistories() {
+  for (const Job& job : jobs_) {
+    if (simulation_.has_failed()) return;
+    simulation_.Complain(
+        job.sum.CheckHistory(stage_.ReadStatus(job.options.name)));
   }
 }
 
@@ -241,6 +252,8 @@ void JobTrial::Reload() {
   Job& job = jobs_.front();
   job.interval = absl::Seconds(3) - job.interval;
   job.options.schedule = Every(job.interval);
+  job.sum.schedule = Every(absl::Seconds(2));
+  job.sum.is_edited = true;
   for (size_t place = 0; place < runner_count_; ++place) {
     if (chance_.Happens(Rate::Percent(50))) stage_.runner(place).Configure({});
     simulation_.Wait(chance_.Between(absl::ZeroDuration(), absl::Seconds(2)));
@@ -309,6 +322,8 @@ void JobTrial::StopAll() {
                            last->attempt == runs.back().order.attempt &&
                            (last->exit_code != 0) == runs.back().HasFailed(),
                        "the status shows the last run");
+    simulation_.Complain(
+        Either(job.sum.CheckLog(stage_.judge()), job.sum.CheckHistory(status)));
   }
 }
 

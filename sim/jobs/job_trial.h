@@ -10,6 +10,7 @@
 #include "sim/clients/simulation.h"
 #include "sim/clients/workload.h"
 #include "sim/jobs/job_stage.h"
+#include "sim/jobs/tick_sum.h"
 
 namespace cachalot::sim {
 
@@ -29,6 +30,7 @@ class JobTrial : public Workload {
   struct Job {
     JobOptions options;
     absl::Duration interval;
+    TickSum sum;
   };
 
   void DrawJobs();
@@ -37,6 +39,7 @@ class JobTrial : public Workload {
   void RunWithoutFaults();
   void DemandTick(const Job& job, absl::Time tick);
   void DemandTraces(absl::Time from);
+  void CheckHistories();
   void GiveOrders();
   void FailAnAgent();
   void SlowDownLinks();

@@ -6,7 +6,6 @@
 #include "absl/strings/match.h"
 #include "absl/time/time.h"
 #include "engine/types/backup.h"
-#include "sim/jobs/job_accounts.h"
 #include "sim/jobs/job_episodes.h"
 
 namespace cachalot::sim {
@@ -93,7 +92,7 @@ void ObstructTheStatus(JobScene& scene) {
   runner.set_obstacle({});
   scene.Wait(absl::Milliseconds(1500));
   scene.Audit();
-  scene.simulation.Complain(CheckTicks(scene.stage.judge(), scene.job));
+  scene.DemandTickSum();
 }
 
 void RefuseTheClaimOfATrigger(JobScene& scene) {
@@ -130,7 +129,7 @@ void RefuseTheRecord(JobScene& scene) {
                    .waiters.empty(),
                "a runner that has resigned stays out");
   scene.Audit();
-  scene.simulation.Complain(CheckTicks(scene.stage.judge(), scene.job));
+  scene.DemandTickSum();
 }
 
 void FailToStart(JobScene& scene) {
@@ -163,7 +162,7 @@ void LearnOfALossFromAReply(JobScene& scene) {
       {by_renewal ? OfJobLock<RenewRequest> : OfJobLock<SetValueRequest>,
        Outcome::kNotHeld});
   scene.AwaitRunOn(1, 2 * JobScene::kInterval);
-  scene.simulation.Complain(CheckTicks(scene.stage.judge(), scene.job));
+  scene.DemandTickSum();
 }
 
 void StopBeforeAStart(JobScene& scene) {
@@ -178,7 +177,7 @@ void StopBeforeAStart(JobScene& scene) {
   scene.AwaitRunOn(1, JobScene::kInterval);
   scene.DemandDropped(JobDrop::kStopped, has_time ? 0 : 1);
   scene.Audit();
-  scene.simulation.Complain(CheckTicks(scene.stage.judge(), scene.job));
+  scene.DemandTickSum();
 }
 
 void KillAfterARecord(JobScene& scene) {
@@ -191,7 +190,7 @@ void KillAfterARecord(JobScene& scene) {
   scene.AwaitRunOn(1, JobScene::kLease);
   scene.Audit();
   scene.DemandDropped(JobDrop::kUnreported, 1);
-  scene.simulation.Complain(CheckTicks(scene.stage.judge(), scene.job));
+  scene.DemandTickSum();
 }
 
 void KillDuringARun(JobScene& scene) {

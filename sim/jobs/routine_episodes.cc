@@ -6,7 +6,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "sim/jobs/job_accounts.h"
 #include "sim/jobs/job_episodes.h"
 
 namespace cachalot::sim {
@@ -31,7 +30,7 @@ void RestartInTurn(JobScene& scene) {
     scene.stage.runner(place).Stop(absl::Milliseconds(scene.chance.Below(500)));
   }
   scene.Audit();
-  scene.simulation.Complain(CheckTicks(scene.stage.judge(), scene.job));
+  scene.DemandTickSum();
   for (const char* const problem :
        {"warning", "cannot", "lost ", "leaving", "retired"})
     scene.DemandLines(problem, 0);
@@ -44,6 +43,7 @@ void RestartInTurn(JobScene& scene) {
 void OutlastTicks(JobScene& scene) {
   const absl::Duration duration = JobScene::kInterval * 7 / 2;
   scene.stage.habits().duration = {duration, duration};
+  scene.WaitForTicks(1);
   RunnerProcess& runner = scene.Start(0);
   if (!scene.AwaitRunOn(0, JobScene::kInterval)) return;
   const JobStatus status = scene.status();
@@ -138,6 +138,7 @@ void Retire(JobScene& scene) {
   scene.job.policy.retries = 1;
   scene.job.policy.missed = MissedTicks::kRunAll;
   scene.stage.habits().fails = Rate::Percent(100);
+  scene.WaitForTicks(1);
   scene.Start(0);
   scene.AwaitRunOn(0, JobScene::kInterval);
   scene.stage.habits().fails = Rate::Never();
@@ -156,7 +157,7 @@ void Retire(JobScene& scene) {
   });
   scene.AwaitRun();
   scene.Audit();
-  scene.simulation.Complain(CheckTicks(scene.stage.judge(), scene.job));
+  scene.DemandTickSum();
 }
 
 void EditBeforeARetry(JobScene& scene) {

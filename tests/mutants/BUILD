@@ -120,9 +120,15 @@ mutants(
                 "retry_draws_a_new_key",
             ],
             "//engine/holder:lease_holder_leases.cc": ["holder_releases_when_told"],
-            "//engine/jobs:job_tenure.cc": [
-                "job_moves_beside_its_leftovers",
+            "//engine/jobs:job_tenure.cc": ["job_moves_beside_its_leftovers"],
+            "//engine/jobs:tick_ledger.cc": [
+                "added_job_catches_up",
+                "hung_run_hides_its_ticks",
+                "missed_tick_leaves_no_trace",
+                "new_job_hides_its_first_ticks",
                 "scheduler_records_no_tick",
+                "successor_counts_a_run_as_dropped",
+                "successor_forgets_a_recorded_tick",
             ],
             "//engine/jobs:run_lifecycle.cc": [
                 "end_of_leftovers_not_reported",
@@ -968,7 +974,6 @@ mutants(
         "//tests/engine/jobs:scheduler_test": {
             "//engine/jobs:job_tenure.cc": [
                 "interrupted_run_is_retried",
-                "missed_tick_leaves_no_trace",
                 "retry_survives_a_restore",
                 "runner_behind_the_record_stays",
                 "stuck_runner_keeps_the_lock",

@@ -106,6 +106,7 @@ TEST(JobStatusTest, EveryFieldSurvivesBeingStored) {
   status.next_tick = status.triggered_at = status.retired_at =
       status.resumed_at = time;
   status.command = 3;
+  status.accounted_through = time - absl::Nanoseconds(1);
   status.conflict = {time, 4, "standby"};
   status.AddDrop({time, time + absl::Minutes(1), 2, 1, JobDrop::kMissed});
   EXPECT_EQ(JobStatus::Parse(status.ToString()), status);
@@ -125,6 +126,7 @@ TEST(JobStatusTest, OneDamagedWordVoidsItsLineAlone) {
   for (const char* const line :
        {"run-0: 1 2 3 4 5 1 text", "drop-0: 1 2 3 4 text", "retry: 5000 1 text",
         "command: 7 1", "schedule-note: 7 1 2",
+        "accounted-through: 7 2027-01-01T00:00:00Z",
         "conflict: 2027-01-01T00:00:00Z 1 text",
         "retired: 2027-01-01T00:00:00Z"}) {
     EXPECT_NE(JobStatus::Parse(line + rest), without) << line;
@@ -163,6 +165,17 @@ TEST(JobStatusTest, JoinsOnlyConsecutiveTicksWithOneReason) {
     EXPECT_EQ(after({first, later}).size(), 2) << first.ToString();
   EXPECT_EQ(after({later, drop(900, 2, "a")}).size(), 2);
   EXPECT_EQ(after(std::vector(20, later)).size(), JobStatus::kHistoryMax);
+}
+
+TEST(JobStatusTest, JoinsNoDropsAcrossTheCurrentRun) {
+  const auto at = absl::FromUnixSeconds;
+  JobStatus status;
+  status.AddDrop({at(60), at(60), 1, 1, JobDrop::kOverlap});
+  status.current = JobRun{.tick = at(120)};
+  status.AddDrop({at(180), at(180), 1, 1, JobDrop::kOverlap});
+  status.AddDrop({at(240), at(240), 1, 1, JobDrop::kOverlap});
+  ASSERT_EQ(status.drops.size(), 2);
+  EXPECT_EQ(status.drops[0].count, 2);
 }
 
 TEST(JobStatusTest, RetiringCancelsATriggerAndKeepsItsFirstTime) {

@@ -30,7 +30,7 @@ class JobTenureTest : public JobPortTest {
     now_ = Clocks(second);
     port_ = {};
     tenure_ = std::make_unique<JobTenure>(
-        context(), "host", Granted(kToken, record_), At(loaded_at));
+        context(), "host", Granted(kToken, record_), JobLoad{At(loaded_at)});
     Settle();
   }
   // Answers requests, as far as the three switches allow.
@@ -147,7 +147,8 @@ TEST_F(JobTenureTest, ResignsOnlyALockThatIsStillValid) {
     port_ = {};
     Answer grant = Granted(kToken, record_);
     grant.lease_end = Clocks(has_expired ? 90 : 91).fast;
-    tenure_ = std::make_unique<JobTenure>(context(), "host", grant, At(60));
+    tenure_ =
+        std::make_unique<JobTenure>(context(), "host", grant, JobLoad{At(60)});
     Settle();
     now_ = Clocks(90);
     Reply<GetRequest>({.outcome = Outcome::kOk, .locks = {{.token = kToken}}});
@@ -243,13 +244,14 @@ TEST_F(JobTenureTest, AnEditDuringARunLeavesItsNextTickToASuccessor) {
   EXPECT_EQ(out().starts[0].tick, At(100));
 }
 
-TEST_F(JobTenureTest, LogsATickThatWasDueBeforeItsScheduleWasRecorded) {
+TEST_F(JobTenureTest, DropsATickThatWasDueBeforeItsScheduleWasRecorded) {
   const auto skips = [&](const std::string& record, int loaded_at) {
     record_ = record;
     stored_ = {};
     Begin(61, loaded_at);
     EXPECT_EQ(starts(), 0);
-    return testing::Value(Log(), HasSubstr("08:01:00+00:00 is skipped"));
+    return testing::Value(Log(), HasSubstr("08:01:00+00:00: ")) &&
+           stored_.drops.at(0).last == At(60);
   };
   RecordAt(0, 1000);
   EXPECT_TRUE(skips(record_, -10));
@@ -439,6 +441,40 @@ TEST_F(JobTenureTest, DividesDroppedTicksAtTheEndOfTheLastRun) {
                           JobDrop{At(60), At(120), 2, 1, JobDrop::kOverlap}));
   EXPECT_THAT(Log(), HasSubstr("and 1 more, up to 2027-01-15T08:02:00+00:00: "
                                "the previous run had not ended"));
+}
+
+TEST_F(JobTenureTest, ATickOfARunIsDroppedOnlyWhenItsRecordIsAcknowledged) {
+  Begin(60);
+  records_ = false;
+  RunUntil(180);
+  Reply<SetValueRequest>({.outcome = Outcome::kUnknown});
+  RunUntil(181);
+  EndRun(0);
+  RunUntil(182);
+  EXPECT_EQ(stored_.dropped, 0);
+  EXPECT_EQ(starts(), 1);
+  records_ = true;
+  Settle();
+  EXPECT_THAT(stored_.drops,
+              ElementsAre(JobDrop{At(120), At(120), 1, 1, JobDrop::kOverlap}));
+  EXPECT_EQ(out().starts.at(1).tick, At(180));
+}
+
+TEST_F(JobTenureTest, ARunMovesNoRecordUnderASuspectLockOrClock) {
+  for (const bool is_clock : {false, true}) {
+    RecordAt(0);
+    stored_ = {};
+    Begin(60);
+    const std::string record = record_;
+    if (is_clock) {
+      tenure_->OnClockStepped();
+    } else {
+      Notify(Belief::kSuspect);
+    }
+    RunUntil(300);
+    EXPECT_EQ(record_, record);
+    EXPECT_EQ(stored_.dropped, 0);
+  }
 }
 
 TEST_F(JobTenureTest, TheDriverReportsTheLossOfALockThatIsInUse) {

@@ -624,14 +624,148 @@ TEST_F(SchedulerTest, TicksDuringARunAreDroppedWithTheirReason) {
   exit_code.reset();
   const Host& host = Add({}, "* * * * *");
   RunUntil(250);
+  EXPECT_THAT(Drops(), Are("120/1 x2 overlap"));
   EndRun(runs.back(), 0);
   RunUntil(251);
   EXPECT_THAT(Drops(), Are("120/1 x2 overlap"));
   using testing::HasSubstr;
-  EXPECT_THAT(
-      host.traces,
-      Are(HasSubstr("started on host1"), HasSubstr("succeeded after 3m10s"),
-          HasSubstr("had not ended"), HasSubstr("started")));
+  EXPECT_THAT(host.traces,
+              Are(HasSubstr("started on host1"), HasSubstr("had not ended"),
+                  HasSubstr("had not ended"),
+                  HasSubstr("succeeded after 3m10s"), HasSubstr("started")));
+}
+
+TEST_F(SchedulerTest, AHungRunStaysOverdueAndItsDropsAreCountedOnce) {
+  exit_code.reset();
+  Host& host = Add();
+  Add();
+  RunUntil(310);
+  host.scheduler.Configure(TimeAt(host), {Job()});
+  RunUntil(311);
+  EXPECT_EQ(Status().next_tick, AtSecond(120));
+  Revoke("cron/job");
+  EndRun(runs.back(), 143);
+  RunUntil(312);
+  EXPECT_THAT(Attempts(), Are("60/1 host1", "300/1 host2"));
+  EXPECT_THAT(Drops(), Are("120/1 x3 overlap"));
+}
+
+TEST_F(SchedulerTest, ThePolicyDecidesWhichTicksOfARunAreDropped) {
+  exit_code.reset();
+  Host& host = Add({.missed = MissedTicks::kRunAll}, "@every 10m");
+  RunUntil(1810);
+  EXPECT_THAT(Drops(), Are());
+  host.scheduler.Configure(TimeAt(host),
+                           {Job({.missed = MissedTicks::kSkip}, "@every 10m")});
+  RunUntil(1859);
+  EXPECT_THAT(Drops(), Are("1200/1 x1 overlap"));
+  RunUntil(1860);
+  EXPECT_THAT(Drops(), Are("1200/1 x2 overlap"));
+}
+
+TEST_F(SchedulerTest, AnEditDuringADelayedRunDoesNotDropItsTick) {
+  exit_code.reset();
+  const JobPolicy policy = {.spread = absl::Hours(1)};
+  Host& host = Add(policy, "@hourly");
+  RunUntil(3601);
+  host.scheduler.Configure(TimeAt(host), {Job(policy, "@every 30m")});
+  RunUntil(3620 + absl::ToDoubleSeconds(Job(policy).delay()));
+  EXPECT_THAT(Ticks(), Are(3600));
+  EXPECT_THAT(Drops(), testing::Not(testing::Contains("3600/1 x1 changed")));
+}
+
+TEST_F(SchedulerTest, ANewJobReportsEachTickOfAnOutage) {
+  Fail<AcquireRequest>("cron/job", {});
+  const Host& host = Add();
+  RunUntil(190);
+  fault = nullptr;
+  RunUntil(239);
+  EXPECT_THAT(Drops(), Are("60/1 x3 missed"));
+  EXPECT_THAT(host.traces, Says("and 2 more"));
+}
+
+TEST_F(SchedulerTest, AClockThatIsSetBeforeTheFirstRecordInventsNoTicks) {
+  Fail<AcquireRequest>("cron/job", {});
+  Host& host = Add();
+  host.clock_error = absl::Hours(24 * 365);
+  RunUntil(70);
+  fault = nullptr;
+  RunUntil(110);
+  EXPECT_EQ(Status().dropped, 1U);
+}
+
+TEST_F(SchedulerTest, ALostRecordMakesNoEarlierRunADrop) {
+  Add();
+  RunUntil(130);
+  Fail<AcquireRequest>("cron/job", {});
+  Revoke("cron/job");
+  RunUntil(190);
+  Value("cron/job").clear();
+  fault = nullptr;
+  RunUntil(200);
+  EXPECT_THAT(Drops(), Are("180/1 x1 unreported"));
+}
+
+TEST_F(SchedulerTest, AJobThatAReloadAddsBeginsWithItsNextTick) {
+  exit_code = 1;
+  const JobOptions job = Job({.missed = MissedTicks::kRunAll, .retries = 1});
+  Host& host = AddHost({job});
+  RunUntil(61);
+  host.scheduler.Configure(TimeAt(host), {});
+  RunUntil(190);
+  host.scheduler.Configure(TimeAt(host), {job});
+  RunUntil(191);
+  // A process that is started afterwards makes up for nothing either.
+  Stop(host);
+  AddHost({job});
+  RunUntil(240);
+  EXPECT_THAT(Attempts(), Are("60/1 host1", "240/1 host2"));
+  EXPECT_THAT(Drops(), Are("60/2 x1 disabled", "120/1 x2 disabled"));
+}
+
+TEST_F(SchedulerTest, AJobThatIsPutBackDuringItsRunBeginsWithItsNextTick) {
+  exit_code.reset();
+  Host& host = Add();
+  RunUntil(61);
+  host.scheduler.Configure(TimeAt(host), {});
+  RunUntil(130);
+  host.scheduler.Configure(TimeAt(host), {Job()});
+  EndRun(runs.back(), 0);
+  RunUntil(180);
+  EXPECT_THAT(Ticks(), Are(60, 180));
+  EXPECT_THAT(Drops(), Are("120/1 x1 disabled"));
+}
+
+TEST_F(SchedulerTest, AStandbyThatAReloadAddsRunsTheTicksOfItsRunner) {
+  exit_code.reset();
+  const JobOptions job = Job({.missed = MissedTicks::kRunAll});
+  Host& first = AddHost({job});
+  Host& second = AddHost({});
+  RunUntil(130);
+  second.scheduler.Configure(TimeAt(second), {job});
+  RunUntil(140);
+  Stop(first, absl::Minutes(1));
+  EndRun(runs.back(), 0);
+  RunUntil(141);
+  EXPECT_THAT(Attempts(), Are("60/1 host1", "120/1 host2"));
+}
+
+TEST_F(SchedulerTest, TheReportsOfAnOlderRunnerCountWithoutItsLedgerLine) {
+  Host& host = Add();
+  RunUntil(70);
+  Stop(host);
+  // A runner of 0.12.0 has run two ticks, and has kept the unknown line.
+  Value("cron/job") =
+      TickPlan(Job().schedule, MissedTicks::kRunOnce, "").Record(AtSecond(180));
+  Value("cron/job#status")
+      .insert(0,
+              absl::StrCat("token: 99\nnext-tick: ",
+                           absl::FormatTime(AtSecond(240), absl::UTCTimeZone()),
+                           "\n"));
+  RunUntil(190);
+  Add();
+  EXPECT_EQ(Status().host, "host2");
+  EXPECT_THAT(Drops(), Are());
 }
 
 TEST_F(SchedulerTest, TicksOfAnOutageAfterALongRunAreNoOverlap) {
@@ -648,8 +782,9 @@ TEST_F(SchedulerTest, TicksOfAnOutageAfterALongRunAreNoOverlap) {
 TEST_F(SchedulerTest, ARemovedJobLogsItsDueTicksAndItsRetry) {
   exit_code.reset();
   Host& host = Add({.retries = 1});
-  RunUntil(250);
+  RunUntil(70);
   host.scheduler.Configure(TimeAt(host), {});
+  RunUntil(250);
   EndRun(runs.back(), 1);
   RunUntil(251);
   using testing::ContainsRegex;

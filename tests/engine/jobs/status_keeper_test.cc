@@ -23,7 +23,8 @@ class StatusKeeperTest : public JobPortTest {
     const auto [request, body] = Take<Body>(kStatusKey);
     Answer answer = Granted(kStatusToken, stored_.ToString());
     answer.outcome = outcome;
-    EXPECT_TRUE(keeper_.OnAnswer(now_, request, answer, has_lock_, port_));
+    EXPECT_TRUE(keeper_.OnAnswer(now_, request, answer, has_lock_, port_,
+                                 [](JobStatus&) {}));
     return body;
   }
   // The write takes effect, whatever its answer.

@@ -114,6 +114,9 @@ TEST_F(TickPlanTest, SkipsOnlyForwardAndOnlyTicksThatAreAMinuteOld) {
   TickPlan plan(Every(600), MissedTicks::kSkip, RecordOf(Every(600)));
   EXPECT_EQ(plan.FindDue(At(659)), At(600));
   EXPECT_EQ(plan.FindDue(At(660)), std::nullopt);
+  EXPECT_EQ(plan.FindExpired(At(659)), std::nullopt);
+  EXPECT_EQ(plan.FindExpired(At(660)), At(600));
+  plan.SkipTo(At(600));
   plan.SkipTo(At(0));
   EXPECT_EQ(plan.next(), At(1200));
   plan.SkipTo(At(1200));

@@ -9,6 +9,7 @@ room_tests(
         "//sim/calm",
         "//sim/checkers",
         "//sim/faults",
+        "//sim/jobs",
         "//sim/judge",
         "//sim/model",
         "//sim/run",
