@@ -199,6 +199,22 @@ class RunsTest(CronTest):
         words = [PROGRAM, "jobs", "history", self.name, "--agent", self.agent.socket]
         self.assertRegex(subprocess.check_output(words, text=True), r"dropped \d+: overlap")
 
+    def test_ticks_are_reported_while_a_run_hangs(self):
+        self.cron("@every 50ms", GATED)
+        self.await_message("had not ended")
+        self.await_job(lambda job: "overlap" in [drop["reason"] for drop in job["drops"]])
+        self.assertEqual((len(self.lines("runs")), self.lines("done")), (1, []))
+
+    def test_a_new_job_reports_the_ticks_while_it_waits_for_its_agent(self):
+        self.agent.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.agent.process.send_signal, signal.SIGCONT)
+        self.cron("@every 100ms", GATED, "--timeout=1s")
+        self.await_message("waiting: no answer")
+        self.agent.process.send_signal(signal.SIGCONT)
+        first = self.await_job(lambda job: job["drops"])["drops"][-1]
+        self.assertEqual(first["reason"], "missed")
+        self.assertGreaterEqual(first["count"], 9)
+
     def test_a_standby_with_another_command_is_shown(self):
         self.cron(NEVER_SOON, "echo shop")
         self.await_job(lambda job: job["state"] == "waiting")

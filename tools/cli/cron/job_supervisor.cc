@@ -67,7 +67,7 @@ int JobSupervisor::Run() {
   // stays locked in a child if another thread was using it.
   streams_->Post([] {});
   streams_->Flush(kExitPatience);
-  Configure();
+  Configure(started_at_);
   while (true) {
     ReadSignals();
     Reload();
@@ -99,6 +99,7 @@ absl::Status JobSupervisor::Connect() {
       {.request_timeout = options_.client.timeout, .secret = secret_}, this);
   if (!session.ok()) return session.status();
   session_ = *std::move(session);
+  started_at_ = Now();
   const absl::Status connected =
       session_->Connect(options_.client.timeout, signal_fd_.get());
   if (absl::IsDeadlineExceeded(connected))
@@ -156,7 +157,7 @@ void JobSupervisor::Reload() {
     return Say("the crontab was not reloaded; the former jobs continue");
   }
   if (*change == JobLoader::Change::kNone) return;
-  Configure();
+  Configure(Now());
   if (*change == JobLoader::Change::kReloaded && loader_.jobs().is_refused)
     return Say("the crontab was not reloaded; the former jobs continue");
   const size_t count = loader_.jobs().jobs.size();
@@ -166,7 +167,7 @@ void JobSupervisor::Reload() {
                          count == 1 ? " job" : " jobs"));
 }
 
-void JobSupervisor::Configure() {
+void JobSupervisor::Configure(const JobTime& loaded_at) {
   std::vector<JobOptions> jobs;
   for (const auto& [name, job] : loader_.jobs().jobs) {
     jobs.push_back(job.options);
@@ -175,7 +176,7 @@ void JobSupervisor::Configure() {
   for (const std::string& warning : loader_.jobs().warnings) Say(warning);
   for (const std::string& line : loader_.jobs().DescribeRefusals()) Say(line);
   refusals_.Set(loader_.jobs().RefusedFiles());
-  scheduler_.Configure(Now(), std::move(jobs));
+  scheduler_.Configure(loaded_at, std::move(jobs));
   std::erase_if(commands_, [this](const auto& command) {
     return !scheduler_.has_job(command.first);
   });

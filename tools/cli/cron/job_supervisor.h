@@ -47,7 +47,7 @@ class JobSupervisor : private HolderSession::Listener {
   void ReadSignals();
   void OnEndingSignal(int signal);
   void Reload();
-  void Configure();
+  void Configure(const JobTime& loaded_at);
   void TakeRunEvents();
   // Returns whether there may be more to do.
   bool CarryOut();
@@ -68,6 +68,7 @@ class JobSupervisor : private HolderSession::Listener {
   JobLoader loader_;
   Scheduler scheduler_;
   RefusalLocks refusals_;
+  JobTime started_at_;  // ticks count from before the wait for an agent
   // Also of jobs that have been removed, and have yet to end.
   std::map<std::string, std::shared_ptr<const JobCommand>> commands_;
   std::unique_ptr<HolderSession> session_;
