@@ -269,7 +269,8 @@ JobStatus JobStatus::Parse(absl::string_view text) {
   if (fields.contains("current-start")) {
     JobRun& current = status.current.emplace();
     VisitRunFields("current", current, take);
-    if (last != nullptr && last->tick == current.tick)
+    if (last != nullptr && last->tick == current.tick &&
+        last->is_triggered == current.is_triggered)
       current.attempt = last->attempt + 1;
   } else if (last != nullptr) {
     status.retry = ParseRetry(retry, *last);

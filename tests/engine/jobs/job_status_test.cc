@@ -114,6 +114,7 @@ TEST(JobStatusTest, EveryFieldSurvivesBeingStored) {
   for (const bool is_retry : {true, false}) {
     status.current = JobRun{.tick = is_retry ? status.last()->tick : time,
                             .start = time,
+                            .is_triggered = is_retry,
                             .attempt = is_retry ? 3U : 1U};
     EXPECT_EQ(JobStatus::Parse(status.ToString()).current, status.current);
     EXPECT_EQ(status.ToString().find("retry"), std::string::npos);
@@ -165,6 +166,13 @@ TEST(JobStatusTest, JoinsOnlyConsecutiveTicksWithOneReason) {
     EXPECT_EQ(after({first, later}).size(), 2) << first.ToString();
   EXPECT_EQ(after({later, drop(900, 2, "a")}).size(), 2);
   EXPECT_EQ(after(std::vector(20, later)).size(), JobStatus::kHistoryMax);
+}
+
+TEST(JobStatusTest, ATickIsNoRetryOfATriggerOfTheSameTime) {
+  JobStatus status = {.current = JobRun{.is_triggered = true}};
+  status.EndRun(0, absl::ZeroDuration());
+  status.current = JobRun();
+  EXPECT_EQ(JobStatus::Parse(status.ToString()).current, status.current);
 }
 
 TEST(JobStatusTest, JoinsNoDropsAcrossTheCurrentRun) {
