@@ -1,5 +1,6 @@
 #include "sim/judge/refusal_causes.h"
 
+#include <utility>
 #include <variant>
 
 #include "engine/node/node.h"
@@ -16,6 +17,7 @@ void RefusalCauses::Observed(const World& world, HostId host,
 void RefusalCauses::Stepped(const World& world, HostId host, const Event& event,
                             const Actions& actions) {
   const Node& node = *world.node(host);
+  const NodeId former = std::exchange(ids_[host], node.id());
   if (const auto* submitted = std::get_if<RequestSubmitted>(&event)) {
     Asked& asked = open_[submitted->request];
     if (is_calm_ && first_calm_ == RequestId())
@@ -35,7 +37,7 @@ void RefusalCauses::Stepped(const World& world, HostId host, const Event& event,
     if (const auto* answer = std::get_if<AnswerRequest>(&action)) {
       const auto asked = open_.extract(answer->request);
       if (asked.empty() ||
-          HasCause(node, asked.mapped(), answer->answer.outcome))
+          HasCause(node, former, asked.mapped(), answer->answer.outcome))
         continue;
       judge_.Complain(world, host,
                       Say("request ", answer->request, " was answered \"",
@@ -52,8 +54,8 @@ void RefusalCauses::Stepped(const World& world, HostId host, const Event& event,
   }
 }
 
-bool RefusalCauses::HasCause(const Node& node, const Asked& asked,
-                             Outcome outcome) const {
+bool RefusalCauses::HasCause(const Node& node, NodeId former,
+                             const Asked& asked, Outcome outcome) const {
   switch (outcome) {
     case Outcome::kOk:
       return true;
@@ -67,7 +69,8 @@ bool RefusalCauses::HasCause(const Node& node, const Asked& asked,
       [[fallthrough]];
     case Outcome::kHeld:
       return !asked.was_calm &&
-             judge_.HadConflict(node.id(), asked.key, asked.step);
+             (judge_.HadConflict(node.id(), asked.key, asked.step) ||
+              judge_.HadConflict(former, asked.key, asked.step));
     default:
       return !asked.was_calm;
   }

@@ -36,12 +36,15 @@ class RefusalCauses : public Watcher {
     bool was_calm = false;
   };
 
-  bool HasCause(const Node& node, const Asked& asked, Outcome outcome) const;
+  // `former` is the id before the step, in which the node may start over.
+  bool HasCause(const Node& node, NodeId former, const Asked& asked,
+                Outcome outcome) const;
 
   Judge& judge_;
   bool is_calm_ = false;
   std::map<RequestId, Asked> open_;
-  RequestId first_calm_;  // the first request since it is calm
+  std::map<HostId, NodeId> ids_;  // after the last step
+  RequestId first_calm_;          // the first request since it is calm
 };
 
 }  // namespace cachalot::sim
