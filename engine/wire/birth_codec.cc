@@ -62,7 +62,8 @@ Offset<wire::BirthInvitation> ToTable(Writer& writer,
       writer.builder(), invitation.attempt,
       UnlessNone(invitation.cluster, ToWire(invitation.cluster)),
       invitation.token_base.number(),
-      absl::ToInt64Nanoseconds(invitation.quarantine), founders);
+      absl::ToInt64Nanoseconds(invitation.quarantine), founders,
+      invitation.source);
 }
 
 BirthInvitation FromTable(Reader& reader,
@@ -71,8 +72,8 @@ BirthInvitation FromTable(Reader& reader,
       .attempt = reader.Number(invitation.attempt()),
       .cluster = ToId<ClusterId>(invitation.cluster()),
       .token_base = reader.TokenFloor(invitation.token_base()),
-      .quarantine =
-          reader.UpToTtlMax(invitation.quarantine_ns(), "quarantine")};
+      .quarantine = reader.UpToTtlMax(invitation.quarantine_ns(), "quarantine"),
+      .source = invitation.source()};
   if (reader.Require(invitation.founders() != nullptr, "founders")) {
     result.voters = FromTable(reader, *invitation.founders()).voters;
   }

@@ -137,6 +137,8 @@ Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {
   const auto before_offered =
       writer.Structs(push_pull.offered.earlier_clusters,
                      [](const ClusterId& cluster) { return ToWire(cluster); });
+  const BootstrapClaim& claim = push_pull.claim;
+  const wire::WideId earlier = ToWire(claim.earlier_cluster);
   return wire::CreatePushPull(
       writer.builder(), push_pull.is_reply, push_pull.is_join,
       push_pull.token_base.number(), founders, members, push_pull.is_led, name,
@@ -146,7 +148,10 @@ Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {
       push_pull.founds_by_order, push_pull.knows_predecessor,
       push_pull.is_newcomer, push_pull.has_opened, push_pull.is_protected,
       predecessors, end == LogEnd() ? nullptr : &offered, before_offered,
-      push_pull.offered.is_empty);
+      push_pull.offered.is_empty, push_pull.offered.is_ordered,
+      push_pull.offered.source, push_pull.offered.checksum,
+      push_pull.offered.tokens.number(), claim.is_sole_founder,
+      claim.is_initialized, UnlessNone(claim.earlier_cluster, earlier));
 }
 
 PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
@@ -176,7 +181,13 @@ PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
       .offered = {ReadLogEnd(reader, push_pull.offered()),
                   reader.Structs(push_pull.before_offered(), Memory::kPastMax,
                                  "before_offered", ToCluster),
-                  push_pull.is_offer_empty()},
+                  push_pull.is_offer_empty(), push_pull.is_offer_ordered(),
+                  push_pull.offered_source(), push_pull.offered_checksum(),
+                  reader.Token(push_pull.offered_tokens())},
+      .claim = {.is_sole_founder = push_pull.is_sole_founder(),
+                .is_initialized = push_pull.is_initialized(),
+                .earlier_cluster =
+                    ToId<ClusterId>(push_pull.earlier_cluster())},
       .members = ReadFacts(reader, push_pull.members()),
       .cluster_name = reader.Text(push_pull.cluster_name(),
                                   limits::kNameBytesMax, "cluster_name")};

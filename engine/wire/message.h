@@ -95,12 +95,18 @@ struct Predecessor {
   friend bool operator==(const Predecessor&, const Predecessor&) = default;
 };
 
-// A log whose values a new cluster can take (engine/birth/README.md, B15).
+// The values that a process without a cluster has for the next one: those of a
+// log or of a backup (engine/birth/README.md, B15).
 struct ValueOffer {
   LogEnd end;  // without a cluster: there is no offer
   // Those that had ended before the log's began. At most Memory::kPastMax.
   std::vector<ClusterId> earlier_clusters;
-  bool is_empty = false;  // the log has been in service, and has no values
+  bool is_empty = false;  // there are no values, so all were erased
+  // Releases before 0.13.0 send none of the following.
+  bool is_ordered = false;  // an operator has chosen these values
+  uint64_t source = 0;      // RestoreValues::source
+  uint64_t checksum = 0;    // of the values
+  FencingToken tokens;      // Memory::tokens_seen of the backup
 
   bool Supersedes(const LogEnd& other) const {
     return end.Supersedes(other) ||
@@ -108,6 +114,21 @@ struct ValueOffer {
             std::ranges::count(earlier_clusters, other.cluster) > 0);
   }
   friend bool operator==(const ValueOffer&, const ValueOffer&) = default;
+};
+
+// What a process without a cluster knows about the orders to bootstrap one
+// (engine/birth/README.md, "Durable clusters"). Releases before 0.13.0 send
+// none of it.
+struct BootstrapClaim {
+  // The sender may bootstrap a cluster without other founders.
+  bool is_sole_founder = false;
+  // `cachalot init` was given to the sender, or to another founder.
+  bool is_initialized = false;
+  // The sender waits, because a peer has reported this cluster.
+  ClusterId earlier_cluster;
+
+  friend bool operator==(const BootstrapClaim&,
+                         const BootstrapClaim&) = default;
 };
 
 // The whole list of members, on a stream. The only message that is also
@@ -150,7 +171,8 @@ struct PushPull {
   // To a member of another cluster: ClusterUse::Stake::kProtected.
   bool is_protected = false;
   std::vector<Predecessor> predecessors;  // at most Memory::kPastMax
-  ValueOffer offered;  // the sender's own; of a leader, the best that it knows
+  ValueOffer offered;
+  BootstrapClaim claim;
   std::vector<MemberFact> members;
   std::string cluster_name;  // the sender's NodeOptions::cluster
 
@@ -175,6 +197,9 @@ struct BirthInvitation {
   FencingToken token_base;
   absl::Duration quarantine;
   std::vector<Voter> voters;  // all founders, ordered by id
+  // ValueOffer::source of the values that the cluster begins with; zero if the
+  // inviter names none.
+  uint64_t source = 0;
 
   friend bool operator==(const BirthInvitation&,
                          const BirthInvitation&) = default;

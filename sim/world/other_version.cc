@@ -33,26 +33,28 @@ std::string AsRelease0100(const std::string& bytes) {
   Envelope envelope = Decode(bytes).value();
   envelope.profile.release = 0;
   envelope.token_clock = FencingToken();
-  std::visit(Overloaded{[](PushPull& list) {
-                          list.is_newcomer = list.has_opened =
-                              list.is_protected = false;
-                          list.predecessors.clear();
-                          list.offered = {};
-                        },
-                        [](ClusterMet& met) {
-                          met = {met.cluster, met.address};
-                        },
-                        [](MergeQuestion& question) { question.use = {}; },
-                        [](MergeAnswer& answer) { answer.use = {}; },
-                        [](Forward& forward) {
-                          for (Read& read : forward.reads) {
-                            if (std::holds_alternative<FinalizeUpgradeRequest>(
-                                    read.what))
-                              read.what = ListMembersRequest();
-                          }
-                        },
-                        [](auto&) {}},
-             envelope.message);
+  std::visit(
+      Overloaded{
+          [](PushPull& list) {
+            list.is_newcomer = list.has_opened = list.is_protected = false;
+            list.predecessors.clear();
+            list.offered = {};
+            list.claim = {};
+          },
+          [](BirthInvitation& invitation) { invitation.source = 0; },
+          [](ClusterMet& met) {
+            met = {met.cluster, met.address};
+          },
+          [](MergeQuestion& question) { question.use = {}; },
+          [](MergeAnswer& answer) { answer.use = {}; },
+          [](Forward& forward) {
+            for (Read& read : forward.reads) {
+              if (std::holds_alternative<FinalizeUpgradeRequest>(read.what))
+                read.what = ListMembersRequest();
+            }
+          },
+          [](auto&) {}},
+      envelope.message);
   return Encode(envelope);
 }
 

@@ -151,7 +151,7 @@ TEST(CodecTest, FactsTakeNoMoreThanTheySay) {
                 size_max += name.size() + 12;
               }
               size_max += 24 + 32 * body.predecessors.size();
-              size_max += 64 + 16 * body.offered.earlier_clusters.size();
+              size_max += 128 + 16 * body.offered.earlier_clusters.size();
               const VotingRecord& votes = body.votes;
               size_max += 124 + 16 * (votes.ids.size() + votes.voters.size() +
                                       votes.outgoing.size());

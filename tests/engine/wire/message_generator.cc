@@ -234,7 +234,12 @@ Message MessageGenerator::DrawMessage(size_t kind) {
                       .offered = {{DrawCluster(), term, index},
                                   DrawList(Memory::kPastMax,
                                            [this] { return DrawCluster(); }),
-                                  DrawBool()},
+                                  DrawBool(),
+                                  DrawBool(),
+                                  DrawNumber(),
+                                  DrawNumber(),
+                                  DrawTokenUpTo(limits::kTokenFloorMax)},
+                      .claim = {DrawBool(), DrawBool(), DrawCluster()},
                       .members = DrawFacts(),
                       .cluster_name = DrawBytes(0, limits::kNameBytesMax)};
     case 6:
@@ -297,7 +302,8 @@ Message MessageGenerator::DrawMessage(size_t kind) {
           .cluster = DrawCluster(),
           .token_base = DrawTokenUpTo(limits::kTokenFloorMax),
           .quarantine = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
-          .voters = DrawConfiguration().voters};
+          .voters = DrawConfiguration().voters,
+          .source = DrawNumber()};
     case 20:
       return ClusterMet{.cluster = DrawCluster(),
                         .address = DrawAddress(),
