@@ -11,3 +11,5 @@ room(
         "//engine/wire",
     ],
 )
+
+exports_files(["README.md"])

@@ -85,6 +85,11 @@ void Birth::Forget(NodeId id) {
   if (found != candidates_.end()) candidates_.erase(found);
 }
 
+void Birth::Permit(bool is_permitted, uint64_t source) {
+  is_permitted_ = is_permitted;
+  source_ = source;
+}
+
 void Birth::Defer(SlowInstant until) {
   not_before_ = std::max(not_before_, until);
   invitation_.reset();
@@ -101,7 +106,7 @@ bool Birth::hears_of_loss() const {
 }
 
 bool Birth::Invites() const {
-  if (!takes_part_ || binding_.has_value()) return false;
+  if (!takes_part_ || !is_permitted_ || binding_.has_value()) return false;
   const size_t present = candidates_.size() + 1;
   const bool suffices = present == founders_.size() ||
                         (begins_with_most_ && 2 * present > founders_.size());
@@ -162,7 +167,8 @@ void Birth::Invite(SlowInstant now) {
       .token_base = tokens.last(),
       .quarantine = is_provably_first ? absl::ZeroDuration() : session_ttl_max,
       .voters = std::move(voters),
-      .session_ttl_max = session_ttl_max};
+      .session_ttl_max = session_ttl_max,
+      .source = source_};
   if (invitation_.has_value()) {
     founding.cluster = invitation_->founding.cluster;
     if (invitation_->founding == founding) return;
@@ -190,13 +196,14 @@ void Birth::SendInvitation(SlowInstant now, Outbox& out) {
                                          .cluster = founding.cluster,
                                          .token_base = founding.token_base,
                                          .quarantine = founding.quarantine,
-                                         .voters = founding.voters}});
+                                         .voters = founding.voters,
+                                         .source = founding.source}});
   }
 }
 
 void Birth::Receive(SlowInstant now, NodeId from,
                     const BirthInvitation& invitation, Outbox& out) {
-  if (!takes_part_ || invitation.cluster.IsNone()) return;
+  if (!takes_part_ || !is_permitted_ || invitation.cluster.IsNone()) return;
   // Only the first of the list invites, and only those whom it has met. If it
   // is not there, another one may.
   const auto inviter = absl::c_find_if(
@@ -224,12 +231,15 @@ void Birth::Receive(SlowInstant now, NodeId from,
         binding_->inviter == from && binding_->attempt < invitation.attempt;
     if (!is_same && !replaces) return;
   }
+  // An inviter before 0.13.0 names no source.
+  const uint64_t source = invitation.source != 0 ? invitation.source : source_;
   binding_ = Binding{.inviter = from,
                      .attempt = invitation.attempt,
                      .founding = {.cluster = invitation.cluster,
                                   .token_base = invitation.token_base,
                                   .quarantine = invitation.quarantine,
-                                  .voters = voters},
+                                  .voters = voters,
+                                  .source = source},
                      .until = now + Patience()};
   invitation_.reset();
   out.Send({.to = from,
@@ -257,6 +267,11 @@ std::optional<Birth::Founding> Birth::TakeFounding() {
 ClusterId Birth::agreed_to() const {
   if (binding_.has_value()) return binding_->founding.cluster;
   return invitation_.has_value() ? invitation_->founding.cluster : ClusterId();
+}
+
+uint64_t Birth::agreed_source() const {
+  return (binding_.has_value() ? binding_->founding : invitation_->founding)
+      .source;
 }
 
 const Birth::Founding* Birth::FindBinding(ClusterId cluster) const {

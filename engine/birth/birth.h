@@ -64,6 +64,7 @@ class Birth {
     // Only of the inviter's own birth: the longest of all founders'. The others
     // read it in the log.
     absl::Duration session_ttl_max;
+    uint64_t source = 0;  // as in BirthInvitation
 
     friend bool operator==(const Founding&, const Founding&) = default;
   };
@@ -99,6 +100,9 @@ class Birth {
   // majority of all founders is needed to commit anything.
   // REQUIRES: Self::may_begin_with_most.
   void BeginWithMost();
+  // Whether this node may invite and accept, as it may at first, and the source
+  // of values that it names (B15).
+  void Permit(bool is_permitted, uint64_t source);
   // Somebody else is about to found a cluster: nobody is invited before
   // `until`.
   void Defer(SlowInstant until);
@@ -114,6 +118,8 @@ class Birth {
   // The birth to which this node has agreed, as a guest or as the inviter.
   // None: to none.
   ClusterId agreed_to() const;
+  // The source of values of that birth. REQUIRES: there is one.
+  uint64_t agreed_source() const;
   // This node has accepted an invitation, and the inviter may found with it.
   bool is_bound() const { return binding_.has_value(); }
   // The birth to which this node is bound as a guest, if it has this id.
@@ -155,6 +161,8 @@ class Birth {
   Self self_;
   bool takes_part_ = false;
   bool begins_with_most_ = false;
+  bool is_permitted_ = true;
+  uint64_t source_ = 0;
   SlowInstant not_before_;
   Random random_ = Random(0);     // for the ids of clusters
   Observer* observer_ = nullptr;  // not owned; may be null

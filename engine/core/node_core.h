@@ -166,7 +166,9 @@ struct NodeCore {
   std::optional<ClusterEnded> ended;
   // What this cluster has replaced, as far as this node knows (B17).
   std::vector<Predecessor> predecessors;
-  ValueOffer offered;  // PushPull::offered, as of the last step
+  // For each PushPull, as of the last step. Empty while there is a cluster.
+  ValueOffer offered;
+  BootstrapClaim claim;
   // It leads, but may neither propose commands nor answer reads yet (B18).
   bool is_returning = false;
   Turn turn;

@@ -68,6 +68,7 @@ void Sender::Send(NodeCore& core, const Witness& witness, Actions& actions,
     list->cluster_name = core.options.cluster;
     list->predecessors = core.predecessors;
     list->offered = core.offered;
+    list->claim = core.claim;
     list->is_newcomer = list->is_led && core.MayBeNewcomer();
     list->has_opened = list->is_led && !core.IsClosed();
   }

@@ -84,7 +84,10 @@ std::vector<std::string> Bootstrap::FounderNames(const NodeCore& core) const {
 
 absl::Duration Bootstrap::ListeningTime(const NodeCore& core,
                                         const Metadata& metadata) const {
-  return !FoundsAlone(core) && IsFirst(core, metadata)
+  const bool may_lack_volume = core.options.keeps_log &&
+                               !core.options.bootstrap &&
+                               metadata.memory().cluster.IsNone();
+  return !FoundsAlone(core) && IsFirst(core, metadata) && !may_lack_volume
              ? absl::ZeroDuration()
              : core.options.birth_delay;
 }
@@ -223,6 +226,8 @@ void Bootstrap::IntroduceSeeker(NodeCore& core, const Metadata& metadata) {
 LossProof Bootstrap::MakeLossProof(const NodeCore& core,
                                    const Metadata& metadata,
                                    ClusterId cluster) const {
+  // A durable cluster is lost only if an order says so.
+  if (core.options.keeps_log) return LossProof();
   // Its earlier processes, and those that it was before it started over.
   std::vector<NodeId> ended;
   const VotingRecord* const votes = metadata.memory().FindVotes(cluster);
@@ -241,7 +246,10 @@ bool Bootstrap::MeetFounder(NodeCore& core, Metadata& metadata,
   if (fact == nullptr || fact->address != envelope.from_address) return false;
   NotePredecessor(core, metadata, list.sought);
   if (list.is_lost) metadata.RaiseQuarantine(list.session_ttl_max);
-  NoteEnd(core, metadata, list.ended, list.is_lost);
+  if (!core.options.keeps_log ||
+      Mandate::FindReportedOrder(core, list) != Situation::Order::kNone) {
+    NoteEnd(core, metadata, list.ended, list.is_lost);
+  }
   loss_proof_.Observe(fact->id, fact->name, list, metadata.memory().votes);
   // The network may have kept what it said when it lived.
   const auto member = core.membership.others().find(fact->id);
@@ -250,9 +258,49 @@ bool Bootstrap::MeetFounder(NodeCore& core, Metadata& metadata,
   // One that founds by order does so without the others.
   if (!has_failed && lost_by_order_.IsNone()) {
     birth_.Meet(fact->id, fact->address, fact->name, list);
+    mandate_.Meet(core, metadata.memory(), *fact, list);
   }
   GiveWayToFounder(core, fact->id, list);
   return true;
+}
+
+void Bootstrap::Forget(NodeId member) {
+  birth_.Forget(member);
+  mandate_.Forget(member);
+}
+
+void Bootstrap::Initialize(NodeCore& core, const Metadata& metadata) {
+  if (FindAwaitedOrder(core, metadata).kind != AwaitedOrder::Kind::kInit)
+    return;
+  core.Note([] { return "told that this is the first start -> bootstrap"; });
+  mandate_.Initialize();
+  next_founder_ask_ = core.now.slow;
+}
+
+void Bootstrap::ApplyMandate(NodeCore& core, const Metadata& metadata) {
+  const Decision decision =
+      mandate_.Decide(core, metadata.memory(), !lost_by_order_.IsNone());
+  const bool gives_way = FoundsAlone(core) && mandate_.HasRival();
+  birth_.Permit(decision == Decision::kBootstrapAlone ||
+                    (decision == Decision::kBootstrap && !gives_way),
+                mandate_.ChooseSource(core).source);
+  core.claim = mandate_.MakeClaim(core, metadata.memory());
+  core.claim.is_sole_founder = FoundsAlone(core) && birth_.takes_part();
+}
+
+// A process that only joins needs no order until it has had a cluster.
+AwaitedOrder Bootstrap::FindAwaitedOrder(const NodeCore& core,
+                                         const Metadata& metadata) const {
+  if (core.phase != Phase::kSeeking || !lost_by_order_.IsNone() ||
+      (!birth_.takes_part() && !metadata.memory().remembers_cluster()))
+    return {};
+  return mandate_.FindAwaitedOrder(core, metadata.memory());
+}
+
+ClusterId Bootstrap::FindLostCluster(const NodeCore& core,
+                                     const Metadata& metadata) const {
+  const AwaitedOrder awaited = FindAwaitedOrder(core, metadata);
+  return awaited.cluster.IsNone() ? metadata.memory().cluster : awaited.cluster;
 }
 
 void Bootstrap::GiveWayToFounder(const NodeCore& core, NodeId from,
@@ -321,6 +369,9 @@ void Bootstrap::NoteEnd(NodeCore& core, Metadata& metadata, ClusterId ended,
       [&] { return SearchEnded{.cluster = ended, .is_lost = is_lost}; });
   metadata.mutable_memory().is_over = !is_lost;
   metadata.mutable_memory().is_lost = is_lost;
+  // The successor sends for the old members, whichever founders it has (B17).
+  if (is_lost && core.options.keeps_log)
+    metadata.mutable_memory().DeclareLost();
   metadata.Save(core);
   if (to_seek_.has_value()) {
     // Not before it has saved that it gave its votes up.
@@ -350,8 +401,10 @@ bool Bootstrap::FoundByOrder(NodeCore& core, Metadata& metadata) {
     return false;  // again
   core.Note(
       [] { return "told that its cluster is lost -> found another alone"; });
-  lost_by_order_ = core.phase == Phase::kMember ? core.identity.cluster
-                                                : metadata.memory().cluster;
+  lost_by_order_ = core.phase == Phase::kMember
+                       ? core.identity.cluster
+                       : FindLostCluster(core, metadata);
+  mandate_.ForgetPeers();
   // A member that never took part remembers it from now on, so that it does not
   // take its own cluster for the first.
   metadata.mutable_memory().GoTo(lost_by_order_);
@@ -368,6 +421,7 @@ bool Bootstrap::FoundByOrder(NodeCore& core, Metadata& metadata) {
 
 void Bootstrap::OnInvitation(NodeCore& core, Metadata& metadata, NodeId from,
                              const BirthInvitation& invitation) {
+  ApplyMandate(core, metadata);
   Outbox birth;
   birth_.Receive(core.now.slow, from, invitation, birth);
   SayOnceRemembered(core, metadata, std::move(birth));
@@ -382,7 +436,10 @@ void Bootstrap::SayOnceRemembered(NodeCore& core, Metadata& metadata,
   const bool is_new = !cluster.IsNone() &&
                       metadata.mutable_memory().AgreeToBirth(
                           cluster, core.id(), HashFounders(FounderNames(core)));
-  if (is_new) metadata.Save(core);
+  if (is_new) {
+    agreed_source_ = birth_.agreed_source();
+    metadata.Save(core);
+  }
   for (Outgoing& outgoing : birth.sends) {
     outgoing.after = core.consensus.PendingSave();
     core.out.Send(std::move(outgoing));
@@ -390,6 +447,7 @@ void Bootstrap::SayOnceRemembered(NodeCore& core, Metadata& metadata,
 }
 
 void Bootstrap::FireBirth(NodeCore& core, Metadata& metadata) {
+  if (metadata.memory().remembers_cluster()) mandate_.ForgetEvidence();
   if (core.phase != Phase::kSeeking) return;
   if (to_seek_.has_value()) {
     const bool is_saved = metadata.is_saved() &&
@@ -398,6 +456,7 @@ void Bootstrap::FireBirth(NodeCore& core, Metadata& metadata) {
     BeginToSeek(core, metadata, *to_seek_);
   }
   CheckLoss(core, metadata);
+  ApplyMandate(core, metadata);
   AskMissingFounders(core);
   Outbox birth;
   birth_.FireTimers(core.now.slow, birth);
@@ -407,13 +466,19 @@ void Bootstrap::FireBirth(NodeCore& core, Metadata& metadata) {
 }
 
 // Gossip tells of founders that have not introduced themselves, or whose
-// introduction was lost.
+// introduction was lost. An order changes the claim of a durable founder, so
+// those keep introducing themselves.
 void Bootstrap::AskMissingFounders(NodeCore& core) {
   if (next_founder_ask_ > core.now.slow || !birth_.takes_part()) return;
   next_founder_ask_ = core.now.slow + FounderAskInterval();
   for (const auto& [id, fact] : core.membership.others()) {
     if (fact.state != MemberState::kAlive) continue;
-    if (!birth_.MissesFounder(id, fact.name)) continue;
+    const bool shares_orders =
+        core.options.keeps_log &&
+        (FoundsAlone(core)
+             ? core.claim.is_initialized || mandate_.HasRival()
+             : absl::c_linear_search(core.options.founders, fact.name));
+    if (!shares_orders && !birth_.MissesFounder(id, fact.name)) continue;
     core.out.Send({.to = id,
                    .address = fact.address,
                    .message = core.membership.WholeList()});
@@ -467,6 +532,7 @@ bool Bootstrap::AdmitFromOtherCluster(NodeCore& core, Metadata& metadata,
     return true;
   }
   NotePredecessor(core, metadata, envelope.cluster);
+  mandate_.HearOfCluster(metadata.memory(), envelope.cluster, origin.claimed);
   if (list == nullptr || envelope.to != core.id()) {
     // From a member that does not know us: it looks for other members, or for a
     // process that listened here before. Its cluster may let us join: ask
@@ -538,6 +604,8 @@ void Bootstrap::EnterCluster(NodeCore& core, const Metadata& metadata,
   core.phase = Phase::kMember;
   lost_by_order_ = ClusterId();
   birth_ = Birth();
+  mandate_.ForgetPeers();
+  core.claim = {};
   loss_proof_ = MakeLossProof(core, metadata, core.identity.cluster);
   // If nothing is heard of this cluster by then, the node may look for another.
   // This is safe: to the others it is a crash.

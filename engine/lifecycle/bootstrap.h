@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -12,6 +13,7 @@
 #include "engine/core/admission.h"
 #include "engine/core/node_core.h"
 #include "engine/core/quorum_monitor.h"
+#include "engine/lifecycle/mandate.h"
 #include "engine/lifecycle/metadata.h"
 #include "engine/types/origin.h"
 #include "engine/wire/outbox.h"
@@ -28,7 +30,7 @@ class Bootstrap {
 
   // A founder that may have forgotten a cluster listens for it first. So does
   // one that founds alone: with nobody else to agree, it may have been told
-  // wrong.
+  // wrong. A blank data directory may be a missing volume.
   absl::Duration ListeningTime(const NodeCore& core,
                                const Metadata& metadata) const;
   // REQUIRES: no cluster.
@@ -63,7 +65,14 @@ class Bootstrap {
   void OnAcceptance(NodeId from, const BirthAcceptance& acceptance) {
     birth_.Receive(from, acceptance);
   }
-  void Forget(NodeId member) { birth_.Forget(member); }
+  void Forget(NodeId member);
+  // InitOrdered.
+  void Initialize(NodeCore& core, const Metadata& metadata);
+  // The source of values of a birth to which this node has just agreed; zero if
+  // that has none. Returned once.
+  std::optional<uint64_t> TakeAgreedSource() {
+    return std::exchange(agreed_source_, std::nullopt);
+  }
   // A member of a cluster has sent this. True if this node has now joined it.
   bool AdmitFromOtherCluster(NodeCore& core, Metadata& metadata,
                              QuorumMonitor& monitor, Admission& admission,
@@ -96,6 +105,13 @@ class Bootstrap {
   void NoteProgress(const NodeCore& core);
   SlowInstant NextDeadline(const NodeCore& core) const;
 
+  // Of a node without a cluster.
+  AwaitedOrder FindAwaitedOrder(const NodeCore& core,
+                                const Metadata& metadata) const;
+  // The cluster that RecoveryOrdered would declare lost at a node without one.
+  ClusterId FindLostCluster(const NodeCore& core,
+                            const Metadata& metadata) const;
+
   const Birth& birth() const { return birth_; }
   const LossProof& loss_proof() const { return loss_proof_; }
   uint64_t founders() const { return founders_; }
@@ -127,6 +143,7 @@ class Bootstrap {
                  const Envelope& envelope, const Origin& origin);
   void CheckLoss(NodeCore& core, Metadata& metadata);
   void SayOnceRemembered(NodeCore& core, Metadata& metadata, Outbox birth);
+  void ApplyMandate(NodeCore& core, const Metadata& metadata);
   void AskMissingFounders(NodeCore& core);
   void FoundCluster(NodeCore& core, Metadata& metadata,
                     Birth::Founding founding);
@@ -141,6 +158,9 @@ class Bootstrap {
   // How this node founds a cluster with others, or alone. Made anew when it
   // starts to seek one; takes part in nothing once it has one.
   Birth birth_;
+  // Whether it may, and with which values.
+  Mandate mandate_;
+  std::optional<uint64_t> agreed_source_;
   // Whether the cluster that this node looks for, or is in without a leader, is
   // lost. Made anew whenever that becomes another one.
   LossProof loss_proof_;

@@ -34,12 +34,19 @@ uint64_t FindMarginStep(const NodeCore& core) {
   return has_room ? core.table().token_step() : TokenCounter::kDenseStep;
 }
 
-bool ProtectsValues(const NodeCore& core) {
+bool IsDurable(const NodeCore& core) {
   const auto keeps_log = [&core](const Voter& voter) {
     return core.FindProfile(voter.id).keeps_log;
   };
-  return core.options.on_split == OnSplit::kProtect &&
-         absl::c_any_of(core.consensus.configuration().voters, keeps_log);
+  return absl::c_any_of(core.consensus.configuration().voters, keeps_log);
+}
+
+// A value that stays is counted as a lock.
+bool HasSomethingToLose(const NodeCore& core, const LockTable& table) {
+  const Configuration& configuration = core.consensus.configuration();
+  return configuration.voters.size() > 1 || configuration.IsJoint() ||
+         table.lock_count() > 0 ||
+         table.restore().closed_until != ClusterTime();
 }
 
 ClusterUse::Stake FindStake(const NodeCore& core) {
@@ -55,15 +62,19 @@ bool HasStoredLog(const NodeCore& core) {
                                     core.consensus.log().HasMoreThanOpenings());
 }
 
+bool MayBeProtected(const NodeCore& core) {
+  return core.options.on_split == OnSplit::kProtect && IsDurable(core);
+}
+
 bool IsProtected(const NodeCore& core) {
   return core.options.on_split == OnSplit::kAlarm ||
-         (ProtectsValues(core) && core.table().HasKeptValues());
+         (MayBeProtected(core) && HasSomethingToLose(core, core.table()));
 }
 
 bool WillBeProtected(const NodeCore& core) {
   return IsProtected(core) ||
-         (ProtectsValues(core) &&
-          core.replica.TableAtEndOf(core.consensus).HasKeptValues());
+         (MayBeProtected(core) &&
+          HasSomethingToLose(core, core.replica.TableAtEndOf(core.consensus)));
 }
 
 Merge::Standing FindStanding(const NodeCore& core) {

@@ -11,6 +11,8 @@ namespace cachalot {
 
 // A stored log outlasts any outage, so its cluster may yet resume.
 bool HasStoredLog(const NodeCore& core);
+// Whether this node's cluster is protected as soon as it has something to lose.
+bool MayBeProtected(const NodeCore& core);
 // Whether only an administrator may end this node's cluster.
 bool IsProtected(const NodeCore& core);
 // The same once all entries of the log are committed. May copy the table.

@@ -6,6 +6,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/container/btree_set.h"
 #include "absl/time/time.h"
+#include "engine/birth/decision.h"
+#include "engine/lifecycle/mandate.h"
 
 namespace cachalot {
 namespace {
@@ -29,7 +31,8 @@ Recovery LossRecovery::FindRecovery(const NodeCore& core,
                                     const QuorumMonitor& monitor,
                                     const Bootstrap& bootstrap) const {
   if (core.phase == Phase::kSeeking) {
-    if (metadata.memory().cluster.IsNone()) return Recovery::kNothingLost;
+    if (bootstrap.FindLostCluster(core, metadata).IsNone())
+      return Recovery::kNothingLost;
     // They would have a second cluster beside this node's own.
     return bootstrap.birth().is_bound() ? Recovery::kFounding
                                         : Recovery::kPossible;
@@ -111,7 +114,13 @@ LossRecovery::Loss LossRecovery::WeighVotes(const NodeCore& core,
   const bool has_no_leader = monitor.majority().is_watching()
                                  ? monitor.majority().lost_since().has_value()
                                  : !monitor.MayBeLed(core);
-  const bool has_ended = list.ended == core.identity.cluster && has_no_leader;
+  const bool is_binding =
+      !core.options.keeps_log ||
+      Decide({.directory = Situation::Directory::kLog,
+              .order = Mandate::FindReportedOrder(core, list)}) ==
+          Decision::kGiveUpLog;
+  const bool has_ended =
+      list.ended == core.identity.cluster && has_no_leader && is_binding;
   // Not by what it remembers of its votes: if it came back and has none, others
   // vote by now.
   const bool is_hopeless =
@@ -120,10 +129,7 @@ LossRecovery::Loss LossRecovery::WeighVotes(const NodeCore& core,
   const bool is_needed = bootstrap.loss_proof().MayNeedVoteOf(
       core.id(), log.last_term(), log.configuration_index());
   if (!has_ended && (!is_hopeless || is_needed)) return Loss::kNotKnown;
-  // The sender may be a clone of a voter, and an election takes a moment.
-  const bool may_elect =
-      core.options.keeps_log && core.IsInService() && !has_no_leader;
-  if (!core.leader().IsNone() || may_elect ||
+  if (!core.leader().IsNone() ||
       metadata.memory().cluster != core.identity.cluster) {
     return Loss::kNotKnown;
   }

@@ -230,16 +230,19 @@ void Metadata::RememberLeaving(NodeCore& core) {
   memory_.has_left = true;
   memory_.votes.AddId(core.id());
   if (memory_.cluster == core.identity.cluster) {
+    // Members in memory prove the loss of a cluster that had sessions left.
+    const bool is_unused = core.table().session_count() == 0;
     const bool ends = core.consensus.leads() &&
-                      core.consensus.HasAppliedAll() &&
-                      core.table().session_count() == 0 && core.HasOnlyVote();
+                      core.consensus.HasAppliedAll() && core.HasOnlyVote() &&
+                      (is_unused || core.options.keeps_log);
     // Before the quarantine is over there may be holders of the cluster before:
     // the next one has to wait for them, and for holders of portable grants.
     const bool is_free =
-        !core.table().has_portable_grants() &&
+        is_unused && !core.table().has_portable_grants() &&
         core.consensus.TimeAt(core.now.slow) >= core.table().opens_at();
     memory_.is_over = ends && is_free;
     memory_.is_lost = ends && !is_free;
+    if (memory_.is_lost && core.options.keeps_log) memory_.DeclareLost();
   }
   Save(core);
 }

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/overloaded.h"
+#include "engine/birth/decision.h"
 #include "engine/lifecycle/cluster_stake.h"
 #include "engine/types/event.h"
 #include "engine/types/limits.h"
@@ -34,8 +35,9 @@ ClusterId SenderOf(const MergeAnswer& answer) { return answer.host; }
 ClusterId ReceiverOf(const MergeQuestion& question) { return question.host; }
 ClusterId ReceiverOf(const MergeAnswer& answer) { return answer.guest; }
 
-// A member without a leader cannot know whether its quorum will return. So it
-// takes stored values only to a cluster that can still salvage them. With
+// A member without a leader cannot know whether its quorum will return. So a
+// stored log stays, unless its cluster may merge: the log may be too old to
+// show that the cluster has something to lose. With
 // OnSplit::kAlarm it gives up only a cluster in which it knows of no commit.
 bool MayGiveUp(const NodeCore& core, const QuorumMonitor& monitor,
                const PushPull& other) {
@@ -44,7 +46,12 @@ bool MayGiveUp(const NodeCore& core, const QuorumMonitor& monitor,
            !monitor.was_told_of_leader();
   }
   if (!HasStoredLog(core)) return true;
-  return !other.is_newcomer && !(other.has_opened && WillBeProtected(core));
+  const bool may_merge = !other.is_newcomer && !MayBeProtected(core);
+  return Decide({.directory = Situation::Directory::kLog,
+                 .claim = Situation::Claim::kOtherLeader,
+                 .order = may_merge ? Situation::Order::kDissolve
+                                    : Situation::Order::kNone}) ==
+         Decision::kJoin;
 }
 
 // Whether this node speaks for its cluster.
@@ -344,7 +351,7 @@ void SplitResolver::Decide(NodeCore& core, RequestRouter& router,
       ours.use.stake != Stake::kAbandoned)
     return;
   if (ours.use.stake == Stake::kNothing) {
-    // The first value may be on its way into the log, ahead of the end.
+    // The first lock or value may be on its way into the log, ahead of the end.
     router.FlushRequests(core);
     if (WillBeProtected(core)) return;
   }

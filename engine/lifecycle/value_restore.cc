@@ -18,8 +18,6 @@ namespace {
 
 // What an entry needs for a value besides its key and bytes.
 constexpr size_t kBytesPerValue = 32;
-// An operator's source sends its first part within this time of the bootstrap.
-constexpr absl::Duration kOrderedHeadStart = absl::Seconds(3);
 // A member that has a session becomes a learner within this time, if at all.
 constexpr absl::Duration kLearnerPatience = absl::Seconds(10);
 
@@ -29,14 +27,18 @@ std::string NameOf(const Backup& backup) {
                       backup.memory.tokens_seen.ToString());
 }
 
-// Members that have salvaged the same values can continue each other's restore,
+uint64_t HashValues(const KeptValues& values) {
+  Fingerprint hash;
+  for (const auto& [key, value] : values)
+    hash.Add(Checksum(key)).Add(Checksum(value));
+  return hash.value();
+}
+
+// Founders whose logs have the same values can continue each other's restore,
 // as can founders of any release with the same backup.
 uint64_t SourceOf(const Backup& backup) {
-  if (backup.use == Backup::Use::kOrdered) return Checksum(NameOf(backup)) | 1;
-  Fingerprint hash;
-  for (const auto& [key, value] : backup.values)
-    hash.Add(Checksum(key)).Add(Checksum(value));
-  return hash.value() | 1;
+  const bool is_of_log = backup.log_end().index != LogIndex();
+  return (is_of_log ? HashValues(backup.values) : Checksum(NameOf(backup))) | 1;
 }
 
 // kRestoreKey follows the values, if there are any.
@@ -71,35 +73,14 @@ bool RepeatsRestore(const NodeCore& core, const Backup& backup,
          IsRestoreOver(core.table(), backup, source);
 }
 
-// The table takes the first source, so the better sources begin earlier. Once
-// it has taken a part, waiting would only keep the table closed for longer.
-bool WaitsForBetterSource(const NodeCore& core, const Backup& backup,
-                          bool is_superseded) {
-  if (core.table().restore().source != 0) return false;
-  const absl::Duration age =
-      core.consensus.TimeAt(core.now.slow) - ClusterTime();
-  const absl::Duration quarantine = core.table().opens_at() - ClusterTime();
-  // The table learns of its quarantine from the first entry of a leader.
-  if (is_superseded &&
-      age < std::max(quarantine, core.identity.quarantine) * 3 / 4)
-    return true;
-  // Only a founder's identity has a quarantine.
-  const bool is_forced = core.options.force_bootstrap &&
-                         core.identity.quarantine > absl::ZeroDuration();
-  return backup.use != Backup::Use::kOrdered && !is_forced &&
-         age < std::min(kOrderedHeadStart, quarantine / 2);
-}
-
 RestoreValues PartOf(const NodeCore& core, const Backup& backup,
                      uint64_t source, uint32_t first) {
   const absl::Time now =
       absl::FromUnixNanos(static_cast<int64_t>(core.WallClock(core.now.fast)));
-  RestoreValues part = {
-      .session = core.client.session(),
-      .source = source,
-      .first = first,
-      .total = TotalOf(backup),
-      .needs_quarantine = backup.use != Backup::Use::kOrdered};
+  RestoreValues part = {.session = core.client.session(),
+                        .source = source,
+                        .first = first,
+                        .total = TotalOf(backup)};
   size_t bytes = 0;
   for (size_t i = first;
        i < part.total && bytes < core.options.consensus.portions.entry_bytes;
@@ -128,16 +109,9 @@ void ValueRestore::KeepOwnValues(NodeCore& core, Metadata& metadata,
   if (use != Backup::Use::kOrdered && !core.options.keeps_log) return;
   const bool had_values = has_values();
   if (!had_values && core.consensus.last_index() == LogIndex()) return;
-  const LockTable table = core.replica.TableAtEndOf(core.consensus);
-  const Term term = core.consensus.log().last_term();
-  salvage_.TakeLog(table, term, metadata.ForBackup(core), use);
-  exchange_.Withdraw();
-  // A table that has never opened may just not have got its values.
-  const bool has_opened = table.opens_at() < table.time();
-  if (!has_values() && has_opened && use == Backup::Use::kSalvaged) {
-    exchange_.Offer({core.identity.cluster, term, table.applied()},
-                    metadata.memory(), /*is_empty=*/true);
-  }
+  salvage_.TakeLog(core.replica.TableAtEndOf(core.consensus),
+                   core.consensus.log().last_term(), metadata.ForBackup(core),
+                   use);
   if (!had_values && !has_values()) return;
   // An old copy that has been in service may have writes that its cluster
   // lacks.
@@ -148,40 +122,69 @@ void ValueRestore::KeepOwnValues(NodeCore& core, Metadata& metadata,
   Save(core, metadata);
 }
 
+void ValueRestore::KeepCandidate(NodeCore& core, Metadata& metadata) {
+  KeepOwnValues(core, metadata, Backup::Use::kOrdered);
+  if (has_values() && !IsChosenByOperator(core))
+    SetUse(core, metadata, Backup::Use::kSalvaged);
+}
+
+// Under the standing order, kOrdered can stem from a bootstrap that has failed.
+// REQUIRES: has_values().
+bool ValueRestore::IsChosenByOperator(const NodeCore& core) const {
+  const Backup& pending = *salvage_.pending;
+  return core.options.force_bootstrap ||
+         pending.log_end().index == LogIndex() ||
+         (pending.use == Backup::Use::kOrdered && !core.MayRecover());
+}
+
+void ValueRestore::SetUse(NodeCore& core, Metadata& metadata, Backup::Use use) {
+  if (std::exchange(salvage_.pending->use, use) != use) Save(core, metadata);
+}
+
+// The values of a cluster that its last member has left are not carried over.
+void ValueRestore::Offer(NodeCore& core, const Memory& memory) {
+  const bool offers =
+      core.identity.cluster.IsNone() && has_values() &&
+      (salvage_.pending->use == Backup::Use::kOrdered ||
+       (salvage_.pending->use == Backup::Use::kSalvaged && memory.is_lost));
+  if (!offers) core.offered = {};
+  if (std::exchange(is_offered_, offers) || !offers) return;
+  const Backup& pending = *salvage_.pending;
+  core.offered = {.end = pending.log_end(),
+                  .is_empty = pending.values.empty(),
+                  .is_ordered = IsChosenByOperator(core),
+                  .source = SourceOf(pending),
+                  .checksum = HashValues(pending.values),
+                  .tokens = pending.memory.tokens_seen};
+  if (pending.memory.cluster != memory.cluster) return;
+  for (const PastCluster& past : memory.past) {
+    if (past.cluster != memory.cluster && (past.is_lost || past.is_over))
+      core.offered.earlier_clusters.push_back(past.cluster);
+  }
+}
+
+// Without a named source, an operator's values are still sent: the founder with
+// the latest may run a release that names none.
+void ValueRestore::NameSource(NodeCore& core, Metadata& metadata,
+                              uint64_t source) {
+  hold_.Expect(source);
+  if (!is_offered_ || (source == 0 && IsChosenByOperator(core))) return;
+  SetUse(core, metadata,
+         source == core.offered.source ? Backup::Use::kOrdered
+                                       : Backup::Use::kSalvaged);
+}
+
 bool ValueRestore::Offers(const NodeCore& core) const {
-  if (!has_values() || is_erased_) return false;
+  if (!has_values()) return false;
   const Backup& pending = *salvage_.pending;
   const uint64_t source = core.table().restore().source;
-  return pending.use != Backup::Use::kOutdated &&
+  return pending.use == Backup::Use::kOrdered &&
          pending.memory.cluster != core.identity.cluster &&
          (source == 0 || source == source_);
 }
 
 bool ValueRestore::ExpectsValues(const NodeCore& core) const {
-  return Offers(core) || exchange_.expects_values();
-}
-
-void ValueRestore::HearOffer(const NodeCore& core, const ValueOffer& offer) {
-  exchange_.Hear(core, offer);
-  if (!has_values() || core.table().restore().source != 0) return;
-  const Backup& pending = *salvage_.pending;
-  const bool is_automatic = core.MayRecover() && core.phase == Phase::kSeeking;
-  const bool is_chosen =
-      core.options.force_bootstrap ||
-      (pending.use == Backup::Use::kOrdered && !is_automatic);
-  if (is_chosen || !offer.Supersedes(pending.log_end())) return;
-  is_superseded_ = true;
-  is_erased_ |= offer.is_empty;
-}
-
-bool ValueRestore::MaySendPart(const NodeCore& core) const {
-  if (core.consensus.leader().IsNone() ||
-      WaitsForBetterSource(core, *salvage_.pending, is_superseded_))
-    return false;
-  const uint32_t features = core.consensus.committed_features();
-  if (salvage_.pending->use == Backup::Use::kOrdered)
-    return (features & kFeatureRecovery) != 0;
-  return (features & kFeatureSalvage) != 0 && core.IsClosed();
+  return Offers(core) || hold_.expects_first_part();
 }
 
 // Whether the cluster has opened, and this node's table has all that was
@@ -196,13 +199,12 @@ bool ValueRestore::HasCaughtUp(const NodeCore& core) {
 
 void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
                         RequestRouter& router) {
-  if (Offers(core)) {
-    exchange_.Offer(salvage_.pending->log_end(), metadata.memory(),
-                    /*is_empty=*/false);
-  } else if (has_values()) {
-    exchange_.Withdraw();
-  }
-  exchange_.Fire(core);
+  SendPart(core, metadata, router);
+  hold_.Fire(core, router, /*sends=*/Offers(core));
+}
+
+void ValueRestore::SendPart(NodeCore& core, Metadata& metadata,
+                            RequestRouter& router) {
   if (!has_values()) return;
   const SlowInstant retry_at = std::exchange(next_send_, SlowInstant::Never());
   const bool has_caught_up = HasCaughtUp(core);
@@ -226,13 +228,13 @@ void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
     salvage_.Settle(core.table());
     return Save(core, metadata);
   }
-  const bool enters_open_table =
-      pending.use == Backup::Use::kOrdered && Offers(core);
   if (IsRestoreOver(core.table(), pending, source_) ||
-      (has_caught_up && !enters_open_table)) {
+      (has_caught_up && !Offers(core))) {
     return Finish(core, metadata);
   }
-  if (!Offers(core) || !MaySendPart(core)) return;
+  if (!Offers(core) || core.consensus.leader().IsNone() ||
+      (core.consensus.committed_features() & kFeatureRecovery) == 0)
+    return;
   const RestoreProgress& progress = core.table().restore();
   if (sent_from_ == progress.taken && core.now.slow < retry_at &&
       retry_at != SlowInstant::Never()) {
@@ -270,7 +272,7 @@ void ValueRestore::Finish(NodeCore& core, Metadata& metadata) {
 void ValueRestore::Save(NodeCore& core, Metadata& metadata) {
   if (!core.options.memory.has_value()) salvage_.orphans.clear();
   source_ = 0;
-  is_superseded_ = is_erased_ = false;
+  is_offered_ = false;
   next_send_ = served_since_ = SlowInstant::Never();
   is_saved_ = false;
   metadata.Save(core);

@@ -8,7 +8,7 @@
 #include "engine/base/boxed.h"
 #include "engine/core/node_core.h"
 #include "engine/lifecycle/metadata.h"
-#include "engine/lifecycle/offer_exchange.h"
+#include "engine/lifecycle/restore_hold.h"
 #include "engine/lifecycle/salvage.h"
 #include "engine/requests/request_router.h"
 #include "engine/types/backup.h"
@@ -30,16 +30,23 @@ class ValueRestore {
   // To be called before the node gives up its log. A log in memory counts only
   // with kOrdered.
   void KeepOwnValues(NodeCore& core, Metadata& metadata, Backup::Use use);
-  // Not to be called while the node bootstraps by an operator's order.
-  void HearOffer(const NodeCore& core, const ValueOffer& offer);
+  // The same for a founder that follows the standing order to recover. Its log
+  // competes for being the source, even if it is empty or in memory.
+  void KeepCandidate(NodeCore& core, Metadata& metadata);
+  // To be called after each step: brings NodeCore::offered up to date.
+  void Offer(NodeCore& core, const Memory& memory);
+  // This node has agreed to a bootstrap with the values of `source`, which may
+  // be zero. No other founder sends its own.
+  void NameSource(NodeCore& core, Metadata& metadata, uint64_t source);
   // To be called after each step: sends the next part when it is due.
   void Fire(NodeCore& core, Metadata& metadata, RequestRouter& router);
   // Adds to an order to save what no earlier order has carried.
   void AddTo(StateChange& change);
   SlowInstant NextDeadline() const {
-    return std::min(next_send_, exchange_.NextDeadline());
+    return std::min(next_send_, hold_.NextDeadline());
   }
 
+  const RestoreHold& hold() const { return hold_; }
   bool has_values() const { return salvage_.pending != nullptr; }
   // Whether they are meant for the node's cluster.
   bool Offers(const NodeCore& core) const;
@@ -52,7 +59,9 @@ class ValueRestore {
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
-  bool MaySendPart(const NodeCore& core) const;
+  bool IsChosenByOperator(const NodeCore& core) const;
+  void SetUse(NodeCore& core, Metadata& metadata, Backup::Use use);
+  void SendPart(NodeCore& core, Metadata& metadata, RequestRouter& router);
   bool HasCaughtUp(const NodeCore& core);
   void Finish(NodeCore& core, Metadata& metadata);
   void Save(NodeCore& core, Metadata& metadata);
@@ -62,10 +71,9 @@ class ValueRestore {
   // Since when the node has had a session without receiving the log.
   SlowInstant served_since_ = SlowInstant::Never();
   bool is_saved_ = true;
-  OfferExchange exchange_;
-  bool is_superseded_ = false;  // another process offers a later log
-  bool is_erased_ = false;      // a later log has no values
-  uint32_t sent_from_ = 0;      // RestoreValues::first of the last part
+  bool is_offered_ = false;  // NodeCore::offered describes the pending values
+  RestoreHold hold_;
+  uint32_t sent_from_ = 0;  // RestoreValues::first of the last part
   SlowInstant next_send_ = SlowInstant::Never();  // if that part is lost
 };
 

@@ -135,7 +135,6 @@ Locks::Locks(const Locks& other)
       unordered_(other.unordered_),
       bytes_(other.bytes_),
       values_(other.values_),
-      kept_values_(other.kept_values_),
       value_bytes_(other.value_bytes_),
       deadlines_(other.deadlines_),
       delays_(other.delays_),
@@ -220,8 +219,6 @@ void Locks::SetValue(LockSlot slot, LockValue value) {
   LockValue& kept = locks_[slot].extras.Make().value;
   if (!kept.bytes.empty()) --values_;
   if (!value.bytes.empty()) ++values_;
-  if (kept.stays) --kept_values_;
-  if (value.stays) ++kept_values_;
   value_bytes_ += value.bytes.size() - kept.bytes.size();
   kept = std::move(value);
 }
@@ -599,7 +596,6 @@ void Locks::CheckInvariants() const {
   CHECK(deadlines_.size() == tokens.size());
   CHECK(bytes_ == found.bytes);
   CHECK(values_ == found.values);
-  CHECK(kept_values_ <= values_);
   CHECK(value_bytes_ == found.value_bytes);
   CHECK(delays_.size() == found.delays);
   CHECK(unserved_.size() == found.unserved);

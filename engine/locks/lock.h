@@ -178,7 +178,6 @@ class Locks {
   // the bytes of each reason.
   uint64_t bytes() const { return bytes_; }
   size_t values() const { return values_; }
-  size_t kept_values() const { return kept_values_; }  // those that stay
   size_t value_bytes() const { return value_bytes_; }
   // Brings the order up to date first.
   const ByKey& by_key() const;
@@ -337,7 +336,6 @@ class Locks {
   mutable std::vector<LockSlot> unordered_;
   uint64_t bytes_ = 0;
   size_t values_ = 0;
-  size_t kept_values_ = 0;
   size_t value_bytes_ = 0;
   // One for each grant that is not attached, with the lock of its first key.
   ChunkedMap<Deadline, LockSlot> deadlines_;

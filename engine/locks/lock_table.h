@@ -170,7 +170,6 @@ class LockTable {
   const RestoreProgress& restore() const { return restore_; }
   // Those that stay, ordered by key.
   KeptValues ListValues() const;
-  bool HasKeptValues() const { return locks_.kept_values() > 0; }
   // How many are open.
   size_t session_count() const { return sessions_.open_count(); }
   // When the last session of `node` may be expired, if none is renewed; nothing

@@ -306,16 +306,26 @@ Deadline Node::FindDeadline() const {
     return deadline;
   }
   deadline.fast = FindFastDeadline();
-  deadline.slow =
-      std::min({core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
-                core_.replica.NextDeadline(), core_.turn.next, flush_by_,
-                duties_.NextDeadline(core_), monitor_.majority().NextDeadline(),
-                read_queue_.watches().NextDeadline(), admin_.NextDeadline(),
-                router_.NextDeadline(core_), resolver_.NextDeadline(core_),
-                metadata_.NextDeadline(core_), departure_.NextDeadline(core_),
-                bootstrap_.NextDeadline(core_), recovery_.NextDeadline(),
-                restore_.NextDeadline(), steady_.NextDeadline(core_),
-                survey_.NextDeadline(), return_check_.NextDeadline()});
+  deadline.slow = std::min({core_.membership.NextDeadline(),
+                            core_.consensus.NextDeadline(),
+                            core_.replica.NextDeadline(),
+                            core_.turn.next,
+                            flush_by_,
+                            duties_.NextDeadline(core_),
+                            monitor_.majority().NextDeadline(),
+                            read_queue_.watches().NextDeadline(),
+                            admin_.NextDeadline(),
+                            router_.NextDeadline(core_),
+                            resolver_.NextDeadline(core_),
+                            metadata_.NextDeadline(core_),
+                            departure_.NextDeadline(core_),
+                            bootstrap_.NextDeadline(core_),
+                            recovery_.NextDeadline(),
+                            restore_.NextDeadline(),
+                            steady_.NextDeadline(core_),
+                            survey_.NextDeadline(),
+                            return_check_.NextDeadline(),
+                            wait_report_.NextDeadline()});
   return deadline;
 }
 
@@ -365,7 +375,7 @@ void Node::Settle() {
   if (bootstrap_.GiveUpDeadBirth(core_, metadata_)) {
     StartOver(ClusterDissolved::Reason::kNobodyLeads, ClusterId(), Address());
   }
-  bootstrap_.FireBirth(core_, metadata_);
+  FireBirth();
   if (core_.replica.TakeSnapshot(core_.now.slow, core_.consensus, core_.out)) {
     read_queue_.DropWatches();
     if (core_.consensus.WasKicked(core_.id())) departure_.NoteKicked(core_);
@@ -408,9 +418,18 @@ void Node::Settle() {
   }
   AskWitnesses();
   metadata_.NoteMemory(core_, bootstrap_.founders());
+  wait_report_.Update(core_, FindAwaitedOrder());
   Announce();
   // A later message may undo what has changed here, and that is news too.
   if (!steady_.Holds(core_)) steady_.End();
+}
+
+// The source is saved with the agreement, before anybody hears of that.
+void Node::FireBirth() {
+  restore_.Offer(core_, memory());
+  bootstrap_.FireBirth(core_, metadata_);
+  if (const std::optional<uint64_t> source = bootstrap_.TakeAgreedSource())
+    restore_.NameSource(core_, metadata_, *source);
 }
 
 void Node::ScheduleFlush() {

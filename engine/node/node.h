@@ -35,6 +35,7 @@
 #include "engine/lifecycle/return_check.h"
 #include "engine/lifecycle/split_resolver.h"
 #include "engine/lifecycle/value_restore.h"
+#include "engine/lifecycle/wait_report.h"
 #include "engine/locks/lock_table.h"
 #include "engine/membership/membership.h"
 #include "engine/requests/admin_requests.h"
@@ -163,6 +164,8 @@ class Node {
   absl::Duration FindSessionTtlMax() const {
     return metadata_.FindSessionTtlMax(core_);
   }
+  // The order without which this node does not go on, if there is one.
+  AwaitedOrder FindAwaitedOrder() const;
   // What RecoveryOrdered would do.
   Recovery FindRecovery() const {
     return recovery_.FindRecovery(core_, metadata_, monitor_, bootstrap_);
@@ -211,6 +214,7 @@ class Node {
   FastInstant FindFastDeadline() const;
   void SettleRequests();
   void Settle();
+  void FireBirth();
   void ScheduleFlush();
   void ApplyCommitted();
   void FireLeave();
@@ -232,6 +236,7 @@ class Node {
   void Handle(const RequestSubmitted& event);
   void Handle(const RequestWithdrawn& event);
   void Handle(const LeaveRequested& event);
+  void Handle(const InitOrdered&);
   void Handle(const RecoveryOrdered&);
   void Handle(const DissolutionOrdered& event);
   void Handle(const WallClockRead& event);
@@ -270,6 +275,7 @@ class Node {
   Bootstrap bootstrap_;
   LossRecovery recovery_;
   ValueRestore restore_;
+  WaitReport wait_report_;
   TableOrders orders_;
   RollCall roll_call_;
   SteadyState steady_;

@@ -47,7 +47,7 @@ std::string DissolutionInWords(ClusterDissolved::Reason reason,
 
 Backup::Use UseOfValues(ClusterDissolved::Reason reason) {
   using enum ClusterDissolved::Reason;
-  if (reason == kOrdered || reason == kRecovers) return Backup::Use::kOrdered;
+  if (reason == kOrdered) return Backup::Use::kOrdered;
   return reason == kOldState ? Backup::Use::kOutdated : Backup::Use::kSalvaged;
 }
 
@@ -139,6 +139,8 @@ void Node::Handle(const RequestSubmitted& event) {
     return roll_call_.Fire(core_, actions_);
   }
   if (orders_.Submit(core_, event, actions_)) {
+    if (std::holds_alternative<EndQuarantineRequest>(event.body))
+      restore_.hold().End(core_, router_);
     return orders_.Fire(core_, restore_.Offers(core_), actions_);
   }
   core_.client.Submit(core_.now.fast, event.request, event.body);
@@ -152,6 +154,10 @@ void Node::Handle(const LeaveRequested& event) {
   if (!departure_.Begin(core_, event, bootstrap_.birth().is_bound())) return;
   bootstrap_.Stop();
   FireLeave();
+}
+
+void Node::Handle(const InitOrdered&) {
+  bootstrap_.Initialize(core_, metadata_);
 }
 
 void Node::Handle(const RecoveryOrdered&) {
@@ -284,7 +290,6 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
         if (bootstrap_.MeetFounder(core_, metadata_, envelope, *list)) {
           recovery_.HearSurvivor(core_, envelope.from, *list);
         }
-        if (bootstrap_.seeks_freely()) restore_.HearOffer(core_, list->offered);
         bootstrap_.AnswerSeeker(core_, metadata_, envelope, *list, origin);
       }
       return true;
@@ -341,8 +346,6 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
             return_check_.OnIntroduction(core_, from, origin);
             for (const Predecessor& lost : m.predecessors)
               core_.AddPredecessor(lost);
-            if (core_.phase == Phase::kMember)
-              restore_.HearOffer(core_, m.offered);
             if (m.sought == core_.identity.cluster &&
                 core_.phase == Phase::kMember) {
               std::optional<PushPull> answer =
@@ -505,7 +508,14 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
     return absl::StrCat(DissolutionInWords(reason, other),
                         " -> start over under another name");
   });
-  restore_.KeepOwnValues(core_, metadata_, UseOfValues(reason));
+  // Another founder may have followed the standing order first.
+  if (reason == ClusterDissolved::Reason::kRecovers ||
+      (reason == ClusterDissolved::Reason::kVotersLost && core_.MayRecover() &&
+       core_.options.keeps_log)) {
+    restore_.KeepCandidate(core_, metadata_);
+  } else {
+    restore_.KeepOwnValues(core_, metadata_, UseOfValues(reason));
+  }
   // What it has said in this step it said under its old id. What promises
   // something that is not saved yet is never said.
   sender_.Emit(core_, witness_, actions_);

@@ -113,6 +113,35 @@ Diagnosis Node::Diagnose() const {
   return diagnosis;
 }
 
+AwaitedOrder Node::FindAwaitedOrder() const {
+  using enum AwaitedOrder::Kind;
+  if (!core_.options.keeps_log) return {};
+  if (core_.phase != Phase::kMember)
+    return bootstrap_.FindAwaitedOrder(core_, metadata_);
+  if (core_.leader().IsNone()) {
+    if (const auto other = resolver_.FindNewcomer(core_);
+        !other.cluster.IsNone())
+      return {.kind = kDissolution,
+              .cluster = other.cluster,
+              .address = other.address};
+    // A new member has yet to hear its leader.
+    if (memory().cluster != core_.identity.cluster ||
+        FindRecovery() != Recovery::kPossible)
+      return {};
+    const bool has_log = core_.consensus.last_index() > LogIndex();
+    return {kRecovery,
+            has_log ? AwaitedOrder::Evidence::kLog
+                    : AwaitedOrder::Evidence::kMetadata,
+            core_.identity.cluster};
+  }
+  for (const auto& [cluster, contact] : other_clusters()) {
+    if (!contact.merges)
+      return {
+          .kind = kDissolution, .cluster = cluster, .address = contact.address};
+  }
+  return {.kind = restore_.hold().IsStalled(core_) ? kEndOfRestore : kNone};
+}
+
 std::vector<std::pair<ClusterId, Address>> Node::ListDissolutionTargets()
     const {
   std::vector<std::pair<ClusterId, Address>> targets;

@@ -13,7 +13,7 @@ struct Backup {
   // Which cluster may take the values (engine/birth/README.md, B16).
   enum class Use : uint8_t {
     kOrdered,   // the next one: an operator has asked for that
-    kSalvaged,  // the next one, if it is still in quarantine
+    kSalvaged,  // the next one, if its founders name them as the source
     kOutdated,  // none: their cluster has continued without this copy
   };
 

@@ -94,6 +94,10 @@ struct LeaveRequested {
   bool is_forced = false;
 };
 
+// An administrator allows the first bootstrap (NodeOptions::await_init).
+// Without effect unless the node is a founder with a blank directory.
+struct InitOrdered {};
+
 // An administrator says that the voters which do not answer are gone for good.
 // The node gives up its cluster, whose majority is lost, and founds another one
 // alone, unless it finds one that is led. Without effect if
@@ -119,7 +123,7 @@ using Event =
     std::variant<TimeAdvanced, TurnEnded, DatagramReceived, FrameReceived,
                  LinkChanged, SeedsResolved, StateSaved, RequestSubmitted,
                  RequestWithdrawn, LeaveRequested, RecoveryOrdered,
-                 WallClockRead, DissolutionOrdered>;
+                 WallClockRead, DissolutionOrdered, InitOrdered>;
 
 }  // namespace cachalot
 

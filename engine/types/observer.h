@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/types/address.h"
+#include "engine/types/awaited_order.h"
 #include "engine/types/ids.h"
 #include "engine/types/member.h"
 #include "engine/types/request.h"
@@ -198,6 +199,12 @@ struct SearchEnded {
   bool is_lost = false;  // else its last member has left it
 };
 
+// This node has waited for an order for some seconds. Observed once for each
+// wait, and with Kind::kNone when a wait that was observed has ended.
+struct OrderAwaited {
+  AwaitedOrder order;
+};
+
 // A second cluster of our name was met that grants locks, too. Observed when it
 // is found, and again each ten minutes, by those who have met it and by the
 // leader; until SplitOver or ClusterDissolved.
@@ -257,7 +264,7 @@ using Observation =
                  ClusterFounded, ClusterJoined, ClusterDissolved, OtherNameMet,
                  SessionOpened, SessionLost, ExpiryProposed, FoundersDiffer,
                  QuarantineMet, SearchEnded, Kicked, SplitFound, SplitOver,
-                 DuplicateFound, ValuesRestored, LeaderYields>;
+                 DuplicateFound, ValuesRestored, LeaderYields, OrderAwaited>;
 
 // Watches a node. It returns nothing that the node reads, so it cannot change a
 // run. Called during a step: it must not call the node.

@@ -208,6 +208,8 @@ absl::Status ValidateStanding(const NodeOptions& options) {
       .Require(!options.bootstrap || !Remembers(options.memory), "bootstrap",
                "not be set when the stored metadata names a cluster, because "
                "this member would create a second one")
+      .Require(!options.await_init || options.keeps_log, "await_init",
+               "not be set without a data directory")
       .Require(options.vote != VotePolicy::kNever || !MayFound(options), "vote",
                "not be \"never\" for a member that may bootstrap a cluster")
       .Range("validity_max", options.validity_max, absl::Seconds(1),

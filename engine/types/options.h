@@ -281,6 +281,10 @@ struct NodeOptions {
   // How long all members run a newer release before its features are enabled.
   // Less only in simulations; zero behaves as the releases before 0.11.0.
   absl::Duration finalize_after = absl::Hours(7 * 24);
+
+  // A blank directory may be a missing volume, so this founder takes part in no
+  // first bootstrap before InitOrdered. Needs `keeps_log`.
+  bool await_init = false;
 };
 
 // Stands for the name of a cluster in each message. 0 for kDefaultCluster, so

@@ -74,6 +74,7 @@ class LogObserver : public Observer {
   void Tell(const ClusterJoined& what) const;
   void Tell(const ClusterDissolved& what) const;
   void Tell(const SearchEnded& what) const;
+  void Tell(const OrderAwaited& /*what*/) const {}
   void Tell(const SplitFound& what) const;
   void Tell(const SplitOver& what) const;
   void Tell(const DuplicateFound& what) const;

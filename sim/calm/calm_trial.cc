@@ -11,9 +11,11 @@
 namespace cachalot::sim {
 namespace {
 
-// Named founders need not listen for an existing cluster first.
+// Named founders need not listen for an existing cluster first, unless a blank
+// data directory may be a missing volume.
 void AwaitBootstrap(Stage& stage) {
-  if (stage.world().node_options(HostId(1)).founders.empty())
+  const NodeOptions& first = stage.world().node_options(HostId(1));
+  if (first.founders.empty() || first.keeps_log)
     stage.Wait(NodeOptions().birth_delay);
   for (const HostId host : stage.ListHosts()) {
     stage.Await("a new member is ready", absl::Seconds(1), [&] {

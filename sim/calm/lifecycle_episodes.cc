@@ -236,10 +236,26 @@ void MergeASecondCluster(Stage& stage) {
   stage.Await("the clusters have met", kRequestTimeout,
               [&] { return !node.other_clusters().empty(); });
   const bool merges = node.options().on_split != OnSplit::kAlarm;
+  const bool needs_order =
+      node.options().on_split == OnSplit::kProtect && node.options().keeps_log;
   stage.Wait(kRequestTimeout);
-  stage.Demand(
-      stage.ExpectReport<SplitFound>(leader, "the split").merges == merges,
-      "the report says what follows");
+  if (!needs_order) {
+    stage.Demand(
+        stage.ExpectReport<SplitFound>(leader, "the split").merges == merges,
+        "the report says what follows");
+  } else {
+    // The first introduction need not say that its cluster is protected.
+    const std::vector<SplitFound> reports =
+        stage.ListReports<SplitFound>(leader);
+    stage.Demand(!reports.empty() && !reports.back().merges,
+                 "the last report says what follows");
+    stage.Demand(
+        stage.LastNotice(lost.call).key.empty() &&
+            node.FindAwaitedOrder().kind == AwaitedOrder::Kind::kDissolution,
+        "durable clusters with locks wait for an order");
+    world.Dissolve(guests[0], cluster);
+    stage.Wait(kRequestTimeout);
+  }
   stage.Demand((stage.LastNotice(lost.call).reason == LossReason::kDissolved) ==
                        merges &&
                    stage.LastNotice(kept.call).key.empty(),

@@ -17,10 +17,12 @@ void Continuity::Observed(const World& world, HostId host,
                           const Observation& observation) {
   const auto* const dissolved = std::get_if<ClusterDissolved>(&observation);
   if (dissolved == nullptr || clones_.contains(host)) return;
+  const SavedState& disk = world.disk(host).contents();
+  const bool has_log = disk.snapshot.has_value() || !disk.entries.empty();
   if (lost_.contains(dissolved->other) && !lost_.contains(dissolved->cluster)) {
     judge_.Complain(world, host,
                     "goes over to a cluster that was declared lost");
-  } else if (protected_.contains(dissolved->cluster)) {
+  } else if (has_log && protected_.contains(dissolved->cluster)) {
     judge_.Complain(world, host,
                     "gives up a log with stored values without an order");
   }

@@ -1,5 +1,8 @@
 #include "sim/recovery/operator.h"
 
+#include <algorithm>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -179,24 +182,88 @@ bool Operator::HasUnbornCluster(HostId host) const {
   return true;
 }
 
+bool Operator::MayOrderRecovery(const std::set<HostId>& gone) const {
+  if (!judge_.violations().empty()) return false;
+  for (const HostId host : world_.hosts()) {
+    if (world_.node(host) == nullptr
+            ? !gone.contains(host) && HasUnbornCluster(host)
+            : world_.IsRecovering(host))
+      return false;
+  }
+  return true;
+}
+
+void Operator::RecoverOneOf(const std::vector<HostId>& survivors) {
+  if (survivors.empty() || judge_.MayGoOn(world_)) return;
+  const HostId survivor = NextChance().Pick(survivors);
+  jobs_.Expect(survivor, jobs_.FindKnownItems(*world_.node(survivor)));
+  world_.Recover(survivor);
+}
+
 void Operator::OrderRecovery(const std::set<HostId>& gone) {
-  if (!options_.recovers || !judge_.violations().empty()) return;
+  if (!options_.recovers || !MayOrderRecovery(gone)) return;
   std::vector<HostId> able;
   for (const HostId host : world_.hosts()) {
-    const Node* const node = world_.node(host);
-    if (node == nullptr && !gone.contains(host) && HasUnbornCluster(host))
-      return;
-    if (node == nullptr) continue;
-    if (world_.IsRecovering(host)) return;
-    if (!world_.IsPaused(host) && MayBeTold(host) &&
-        node->FindRecovery() == Recovery::kPossible) {
+    if (MayBeTold(host) && !world_.IsPaused(host) &&
+        world_.node(host)->FindRecovery() == Recovery::kPossible) {
       able.push_back(host);
     }
   }
-  if (able.empty() || judge_.MayGoOn(world_)) return;
-  const HostId survivor = NextChance().Pick(able);
-  jobs_.Expect(survivor, jobs_.FindKnownItems(*world_.node(survivor)));
-  world_.Recover(survivor);
+  RecoverOneOf(able);
+}
+
+void Operator::Initialize() {
+  for (const HostId host : world_.hosts()) {
+    const Node* const node = world_.node(host);
+    if (node != nullptr &&
+        node->FindAwaitedOrder().kind == AwaitedOrder::Kind::kInit &&
+        FindLastCluster(judge_) == replaced_)
+      return world_.Initialize(host);
+  }
+}
+
+void Operator::AnswerWaits(const std::set<HostId>& gone) {
+  if (std::exchange(last_look_, world_.now()) + absl::Seconds(1) < world_.now())
+    waits_since_ = RealInstant::Never();
+  Initialize();
+  EndStalledRestore(gone);
+  if (!MayOrderRecovery(gone)) return;
+  // By what they know of the cluster; one with a log comes first.
+  std::map<AwaitedOrder::Evidence, std::vector<HostId>> waiting;
+  for (const HostId host : world_.hosts()) {
+    const Node* const node = world_.node(host);
+    if (node == nullptr || !node->options().keeps_log) continue;
+    const AwaitedOrder awaited = node->FindAwaitedOrder();
+    const bool waits = awaited.kind == AwaitedOrder::Kind::kRecovery ||
+                       awaited.kind == AwaitedOrder::Kind::kSource;
+    const bool has_standing_order =
+        node->options().on_majority_loss == OnMajorityLoss::kRecover &&
+        !node->memory().cluster.IsNone();
+    if (has_standing_order) return;
+    if (waits) waiting[awaited.evidence].push_back(host);
+  }
+  // A founder that has heard nothing yet may be about to bootstrap, and a
+  // member with a log takes a while to see that its quorum is lost.
+  if (waiting.empty() || judge_.MayGoOn(world_)) {
+    waits_since_ = RealInstant::Never();
+    return;
+  }
+  waits_since_ = std::min(waits_since_, world_.now());
+  if (world_.now() < waits_since_ + absl::Seconds(15)) return;
+  waits_since_ = RealInstant::Never();
+  RecoverOneOf(waiting.begin()->second);
+}
+
+void Operator::EndStalledRestore(const std::set<HostId>& gone) {
+  std::vector<HostId> waiting;
+  for (const HostId host : world_.hosts()) {
+    const Node* const node = world_.node(host);
+    if (gone.contains(host)) continue;
+    if (node == nullptr || node->is_restoring()) return;
+    if (node->FindAwaitedOrder().kind == AwaitedOrder::Kind::kEndOfRestore)
+      waiting.push_back(host);
+  }
+  if (!waiting.empty()) world_.Submit(waiting.front(), EndQuarantineRequest{});
 }
 
 }  // namespace cachalot::sim

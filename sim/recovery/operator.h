@@ -42,6 +42,7 @@ class Operator : public Workload {
         jobs_(*jobs) {}
 
   void Tick(World& /*world*/) override {
+    Initialize();
     OrderRecovery({});
     ActAtRandom();
   }
@@ -50,6 +51,12 @@ class Operator : public Workload {
   // machine is told, and no other until that one has a cluster, though it may
   // have crashed meanwhile. The machines in `gone` never start again.
   void OrderRecovery(const std::set<HostId>& gone);
+  // Runs `cachalot init` at the founders that wait for it, unless they have had
+  // a cluster since the last Rebuild().
+  void Initialize();
+  // In a healed world: gives the orders that members with data directories wait
+  // for, if nothing else can end their wait.
+  void AnswerWaits(const std::set<HostId>& gone);
   // Runs `cachalot recover` at each member that refuses to join a newcomer
   // although its own cluster is lost, as the member's message advises.
   void JoinNewcomers();
@@ -85,6 +92,9 @@ class Operator : public Workload {
   Chance NextChance() { return {choices_, "operator", decisions_++}; }
   bool MayBeTold(HostId host) const;
   bool HasUnbornCluster(HostId host) const;
+  bool MayOrderRecovery(const std::set<HostId>& gone) const;
+  void RecoverOneOf(const std::vector<HostId>& survivors);
+  void EndStalledRestore(const std::set<HostId>& gone);
 
   OperatorOptions options_;
   bool has_outside_holders_;
@@ -95,6 +105,9 @@ class Operator : public Workload {
   JobClient& jobs_;
   uint64_t decisions_ = 0;
   std::vector<Saved> backups_;
+  // AnswerWaits() has seen members wait at each look since then.
+  RealInstant waits_since_ = RealInstant::Never();
+  RealInstant last_look_;
   // At the last Rebuild().
   ClusterId replaced_;
   uint64_t grants_ = 0;

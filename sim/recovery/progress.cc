@@ -74,6 +74,7 @@ bool Progress::Await() {
     operator_.JoinNewcomers();
     operator_.ResolveSplits();
     operator_.OrderRecovery(gone_);
+    operator_.AnswerWaits(gone_);
     simulation_.Wait(absl::Milliseconds(200));
     StartAll();  // including those that left before the world was healed
   }

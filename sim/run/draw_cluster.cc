@@ -79,6 +79,8 @@ void DrawHosts(Plan& plan, ChoiceSource* choices) {
       chance.Between(absl::Milliseconds(10), absl::Seconds(1));
   common.keeps_disk = keeps_disks;
   common.node.keeps_log = keeps_disks;
+  common.node.await_init =
+      keeps_disks && Chance(choices, "plan-init").Happens(Rate::Percent(25));
   common.writes_bytes =
       keeps_disks && Chance(choices, "plan-bytes").Happens(Rate::Percent(30));
   if (common.writes_bytes &&
@@ -165,6 +167,7 @@ void DrawWorkers(Plan& plan, ChoiceSource* choices) {
   for (HostOptions& host : plan.hosts) host.node.is_agent = true;
   worker.is_worker = true;
   worker.keeps_disk = worker.node.keeps_log = worker.writes_bytes = false;
+  worker.node.await_init = false;
   worker.rot = Rate::Never();
   worker.node.name.clear();
   worker.node.founders.clear();

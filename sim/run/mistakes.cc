@@ -31,6 +31,7 @@ MistakeTrial::Options MistakeTrial::Draw(Chance& chance) {
   if (chance.Happens(Rate::Percent(15)))
     options.mistakes.push_back(Mistake::kLateBackup);
   if (chance.Happens(Rate::Percent(50))) options.on_split = OnSplit::kMerge;
+  options.await_init = chance.Happens(Rate::Percent(50));
   return options;
 }
 
@@ -49,6 +50,7 @@ std::vector<HostOptions> MistakeTrial::MakeHosts(const Options& options) {
     node.validity_max = absl::Seconds(10);
     node.finalize_after = kSoak;
     node.on_split = options.on_split;
+    node.await_init = options.await_init;
     for (const HostId other : HostRange(options.machines)) {
       if (other == kFounder || options.all_found)
         node.founders.push_back(HostName(other));
@@ -175,14 +177,12 @@ void MistakeTrial::EmptyTheMajority(bool is_survivor_down) {
                                    absl::Seconds(8)));
   if (!is_survivor_down && chance_.Happens(Rate::Percent(40)))
     world_.Crash(survivor);
-  const bool restarts = world_.node(survivor) == nullptr;
-  const bool has_old_log = world_.disk(survivor).pending_values() == nullptr;
-  if (restarts) world_.Start(survivor);
-  if (options_.all_found) {
-    Recover(survivor);  // the others cannot bootstrap without it
-  } else if (restarts && has_old_log) {
-    live_.clear();  // it waits for its leader until the new cluster has opened
-  }
+  if (world_.node(survivor) == nullptr) world_.Start(survivor);
+  simulation_.Wait(absl::Seconds(3));
+  // A founder that has heard nobody bootstraps an empty cluster. The standing
+  // order then takes the survivor there, and its values become orphans.
+  if (!FindCluster().IsNone() && options_.on_split == OnSplit::kMerge)
+    live_.clear();
 }
 
 void MistakeTrial::ForceBootstrap() {
@@ -264,6 +264,7 @@ std::string MistakeTrial::RunAlone(HostId host) {
   options.seeds.clear();
   options.founders.clear();
   options.is_own_seed = true;
+  options.await_init = false;
   world_.network().Partition(world_.now(), {HostAddress(host)});
   world_.Start(host);
   simulation_.Wait(chance_.Between(absl::Seconds(3), kLongOutage));

@@ -40,6 +40,7 @@ class MistakeTrial : public Workload {
     bool all_found = false;  // otherwise the first one is the only founder
     std::vector<Mistake> mistakes;  // not empty
     OnSplit on_split = OnSplit::kProtect;
+    bool await_init = false;
   };
   // The parts of the run, which outlive the trial.
   struct Context {

@@ -362,6 +362,9 @@ std::string Describer::Describe(const Event& event) const {
           [](const DissolutionOrdered&) -> std::string {
             return "is told to dissolve its cluster";
           },
+          [](const InitOrdered&) -> std::string {
+            return "is told that this is the first start";
+          },
           [](const RecoveryOrdered&) -> std::string {
             return "is told that its cluster is lost";
           },

@@ -215,6 +215,7 @@ void TraceHash::Add(const Event& event) {
             Add(static_cast<uint64_t>(read.nanoseconds));
           },
           [](const DissolutionOrdered&) {},
+          [](const InitOrdered&) {},
           [](const RecoveryOrdered&) {},
       },
       event);

@@ -222,6 +222,7 @@ class World {
   void WithdrawFromNode(HostId host, RequestId request);
   void Leave(HostId host, LeaveRequested how = {});
   void LeaveNow(HostId host, LeaveRequested how);
+  void Initialize(HostId host) { Enqueue(host, InitOrdered{}); }
   // An administrator says that the cluster is lost (RecoveryOrdered).
   void Recover(HostId host);
   void Dissolve(HostId host, ClusterId into) {

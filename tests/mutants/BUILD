@@ -431,20 +431,27 @@ mutants(
         "//tests/engine/node:salvage_test": {
             "//engine/locks:restore_progress.cc": ["salvage_enters_an_open_table"],
             "//engine/lifecycle:bootstrap.cc": ["backup_proves_a_loss"],
-            "//engine/lifecycle:offer_exchange.cc": [
-                "leader_hides_the_best_offer",
-                "lost_cluster_restores_first",
+            "//engine/birth:source_choice.cc": [
+                "erased_value_returns",
+                "stale_founder_restores_first",
             ],
             "//engine/lifecycle:salvage.cc": ["older_values_stay_pending"],
             "//engine/lifecycle:value_restore.cc": [
-                "erased_value_returns",
+                "lost_cluster_restores_first",
                 "recovery_ignores_the_end_of_the_log",
-                "stale_founder_restores_first",
                 "values_kept_only_in_memory",
             ],
         },
-        "//tests/engine/node:value_restore_test": {
-            "//engine/lifecycle:value_restore.cc": ["superseded_source_delays_each_part"],
+        "//tests/engine/node:awaited_order_test": {
+            "//engine/birth:decision.cc": [
+                "blank_founders_ignore_await_init",
+                "founders_ignore_an_earlier_cluster",
+            ],
+            "//engine/birth:source_choice.cc": ["different_backups_bootstrap"],
+            "//engine/lifecycle:bootstrap.cc": ["proof_replaces_a_durable_cluster"],
+            "//engine/lifecycle:cluster_stake.cc": ["locks_protect_nothing"],
+            "//engine/lifecycle:mandate.cc": ["sole_founders_bootstrap_apart"],
+            "//engine/lifecycle:restore_hold.cc": ["table_opens_without_its_source"],
         },
         "//tests/engine/node:successor_test": {
             "//engine/birth:birth.cc": ["survivor_ignored_by_empty_founders"],

@@ -2,6 +2,7 @@ load("//tools/build:room_tests.bzl", "room_tests")
 
 room_tests(
     name = "tests",
+    data = ["//engine/birth:README.md"],
     deps = [
         "//engine/base:random",
         "//engine/birth",

@@ -253,15 +253,20 @@ TEST_F(ContinuityTest, OrdersAtBothClustersLeaveOne) {
   EXPECT_EQ(ValueOf(1, "k"), "v");
 }
 
-TEST_F(ContinuityTest, ALargerAndOlderClusterWithoutValuesJoinsOneWithValues) {
-  StartSecondCluster(3);
-  Take(4, "held", absl::Hours(1));
-  cluster_.Run(absl::Minutes(2));
-  StartMembers(1);
-  Store(1, "k", "v");
-  Isolate({});
-  cluster_.Run(absl::Seconds(15));
-  EXPECT_EQ(ValueOf(5, "k"), "v");
+TEST_F(ContinuityTest, OnlyAClusterWithNothingToLoseMergesByItself) {
+  for (const auto& [voters, has_lock] :
+       {std::pair(1, false), std::pair(1, true), std::pair(3, false)}) {
+    cluster_ = TestCluster();
+    StartSecondCluster(voters);
+    if (has_lock) Take(4, "held", absl::Hours(1));
+    cluster_.Run(absl::Minutes(2));
+    StartMembers(1);
+    Store(1, "k", "v");
+    Isolate({});
+    cluster_.Run(absl::Minutes(1));
+    EXPECT_EQ(ClusterOf(4) == ClusterOf(1), voters == 1 && !has_lock);
+    EXPECT_EQ(ValueOf(1, "k"), "v");
+  }
 }
 
 TEST_F(ContinuityTest, AVoterWithValuesWaitsForItsQuorumBesideAWorkingCluster) {

@@ -45,10 +45,8 @@ TEST_F(NodeStartTest, RestoredValuesAreRemovedFromTheDisk) {
 TEST_F(NodeStartTest, AQuarantinedNodeAwaitsValuesUnlessItOffersItsOwn) {
   SavedState saved = Disk({1});
   saved.identity.quarantine = absl::Minutes(1);
-  Boxed<Backup> salvaged = BackupOf(kForeign);
-  salvaged->use = Backup::Use::kSalvaged;
   for (const bool has_values : {false, true}) {
-    Start(saved, has_values ? salvaged : Boxed<Backup>());
+    Start(saved, has_values ? BackupOf(kForeign) : Boxed<Backup>());
     RunFor(absl::Seconds(1));
     EXPECT_EQ(node_->AwaitsValues(), !has_values);
   }
@@ -242,6 +240,7 @@ TEST_F(NodeDissolutionTest, ALeaderDropsTheWatchesOfItsMembers) {
 }
 
 TEST_F(NodeDissolutionTest, AsksToJoinALedClusterInTheStepThatGivesUpItsOwn) {
+  core_.options.on_split = OnSplit::kMerge;
   StartAsFollower();
   RunFor(absl::Seconds(11));
   Envelope stranger = From(9, PushPull{.is_led = true}, kForeign);
@@ -269,6 +268,7 @@ TEST_F(NodeDissolutionTest, OnlyAMemberCanBeOrderedIntoARefusedNewcomer) {
 }
 
 TEST_F(NodeDissolutionTest, TakesALossFromAFounderAndLetsItGoFirst) {
+  core_.options.keeps_log = false;
   core_.options.is_own_seed = true;
   StartAsFollower();
   RunFor(absl::Seconds(5));
@@ -286,6 +286,7 @@ TEST_F(NodeDissolutionTest, TakesALossFromAFounderAndLetsItGoFirst) {
 }
 
 TEST_F(NodeDissolutionTest, ItsOwnFormerIdsCanShowThatTheQuorumIsLost) {
+  core_.options.keeps_log = false;
   Remember(
       {.starts = 2, .cluster = kCluster, .votes = {.ids = {Id(2), Id(3)}}});
   Start(Disk({1, 2, 3}));

@@ -99,6 +99,11 @@ TEST_F(SalvageTest, AVoterWaitsForItsQuorumBesideANewcomerUntilItIsRecovered) {
 }
 
 TEST_F(SalvageTest, ABackupOnOneMachineDoesNotEndAClusterThatCanResume) {
+  for (const int node : {1, 2, 3}) {
+    edits_[node] = [](NodeOptions& options) {
+      options.founders = {"n1", "n2", "n3"};
+    };
+  }
   for (const bool is_declared : {false, true}) {
     cluster_ = TestCluster();
     StartMembers(3);
@@ -159,74 +164,41 @@ TEST_F(StaleSurvivorTest, AForcedBootstrapWithoutValuesKeepsOthersOut) {
   EXPECT_THAT(OrphansOf(1), IsEmpty());
 }
 
-class StaleFounderTest : public SalvageTest {
- protected:
-  // Nodes 1 to 3 are the founders.
-  void StartWithOldValue(int members, uint64_t seed) {
-    cluster_ = TestCluster(seed);
-    for (int node = 1; node <= members; ++node) {
-      edits_[node] = [](NodeOptions& options) {
-        options.is_own_seed = false;
-        options.founders = {"n1", "n2", "n3"};
-        options.seeds = {TestCluster::AddressOf(1), TestCluster::AddressOf(2),
-                         TestCluster::AddressOf(3)};
-        std::erase(options.seeds, options.address);
-      };
-    }
-    StartMembers(members);
-    Store(1, "k", "old");
-  }
-  void RestartWithoutLog(int node) {
-    StartWith(node, {.memory = *cluster_.FindMemory(node)});
-  }
-};
-
-TEST_F(StaleFounderTest, FoundersPreferTheValuesOfALaterCluster) {
+TEST_F(SalvageTest, FoundersThatRecoverPreferTheValuesOfALaterCluster) {
   for (const std::string last_write : {"new", ""}) {
     for (const int stale : {2, 3}) {
       const int current = 5 - stale;
-      StartWithOldValue(3, /*seed=*/1);
+      cluster_ = TestCluster();
+      for (const int node : {1, 2, 3}) {
+        edits_[node] = [](NodeOptions& options) {
+          options.is_own_seed = false;
+          options.founders = {"n1", "n2", "n3"};
+          options.on_majority_loss = OnMajorityLoss::kRecover;
+          options.seeds = {TestCluster::AddressOf(1), TestCluster::AddressOf(2),
+                           TestCluster::AddressOf(3)};
+          std::erase(options.seeds, options.address);
+        };
+      }
+      StartMembers(3);
+      Store(1, "k", "old");
       Lose({2, 3});
       cluster_.Deliver(1, RecoveryOrdered());
       Restart(current);
       Store(1, "k", last_write);
-      cluster_.Run(absl::Seconds(5));
-      cluster_.Kill(1);
+      Lose({1});
+      // The stale founder gives up its log before it hears of the successor.
+      cluster_.CutOff(current);
+      StartEmpty(1);
       Restart(stale);
-      cluster_.Run(absl::Seconds(2));
-      RestartWithoutLog(1);
+      ASSERT_TRUE(cluster_.RunUntil([&] { return ClusterOf(stale).IsNone(); },
+                                    absl::Minutes(2)));
+      cluster_.Kill(1);
+      cluster_.Reconnect(current);
+      cluster_.Run(absl::Minutes(4));
       EXPECT_EQ(ValueOf(current, "k"), last_write) << stale;
       EXPECT_THAT(OrphansOf(stale), ElementsAre("k=old"));
     }
   }
-}
-
-TEST_F(StaleFounderTest, AStaleFounderYieldsToAMemberThatItHasNotMet) {
-  for (uint64_t seed = 1; seed <= 4; ++seed) {
-    StartWithOldValue(4, seed);
-    Lose({3});
-    Store(1, "k", "new");
-    Lose({1, 2});
-    cluster_.filter = [](int from, const Address& to, const std::string&) {
-      return from < 3 || to != TestCluster::AddressOf(7 - from);
-    };
-    RestartWithoutLog(1);
-    RestartWithoutLog(2);
-    Restart(3);
-    EXPECT_EQ(ValueOf(1, "k"), "new") << seed;
-  }
-}
-
-TEST_F(SalvageTest, ASurvivorCarriesItsValuesIntoTheClusterOfAnEmptyFounder) {
-  StartMembers(3);
-  Store(1, "k", "ours");
-  Lose({1, 2});
-  StartEmpty(1);
-  ASSERT_TRUE(cluster_.RunUntil(
-      [&] { return cluster_.PendingValuesOf(3) != nullptr; }));
-  Restart(3);
-  EXPECT_EQ(ValueOf(1, "k"), "ours");
-  EXPECT_THAT(OrphansOf(3), IsEmpty());
 }
 
 TEST_F(SalvageTest, OnlyASurvivorWithOtherValuesThanTheRecoveredOneKeepsAFile) {

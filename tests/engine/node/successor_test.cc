@@ -33,6 +33,10 @@ class SuccessorTest : public DurableClusterTest {
     }));
     cluster_.Deliver(node, RecoveryOrdered());
   }
+  // The node has a state directory, so it needs no order to bootstrap.
+  void KeepNoLog(int node) {
+    edits_[node] = [](NodeOptions& options) { options.keeps_log = false; };
+  }
   // Only node 3 is left, with its disk.
   void LoseTheQuorum() {
     KillAll();
@@ -211,6 +215,7 @@ TEST_F(SuccessorTest, ABackupOfAnOldReleaseCoversLaterPromises) {
 }
 
 TEST_F(SuccessorTest, AProofOfTheLossCarriesTheQuarantine) {
+  for (const int node : {1, 2, 3}) KeepNoLog(node);
   StartMembers(3);
   cluster_.Kill(1);
   Take(2, "other");
@@ -238,12 +243,14 @@ TEST_F(SuccessorTest, FoundersWithEmptyDirectoriesWaitIfOneHearsASurvivor) {
     edits_[node] = [](NodeOptions& options) {
       options.is_own_seed = false;
       options.founders = {"n1", "n2", "n3"};
+      options.keeps_log = false;
       options.consensus.voters_max = 3;
       options.seeds = {TestCluster::AddressOf(1), TestCluster::AddressOf(2),
                        TestCluster::AddressOf(3)};
       std::erase(options.seeds, options.address);
     };
   }
+  KeepNoLog(4);
   StartMembers(4);
   const FastInstant valid_until = TakePortable(4);
   KillAll();
@@ -260,6 +267,7 @@ TEST_F(SuccessorTest, AFounderWithAnEmptyDirectoryWaitsForARestartedSurvivor) {
   StartMembers(3);
   const FastInstant valid_until = TakePortable(3);
   LoseTheQuorum();
+  KeepNoLog(1);
   StartEmpty(1);
   ExpectNoGrantBefore(1, valid_until);
 }

@@ -24,11 +24,11 @@ class ValueRestoreTest : public PartTest {
     backup.Make() = {{.cluster = from}, std::move(values), use};
     restore_ = ValueRestore(std::move(backup));
   }
-  void KeepAnEarlyLog() {
+  void KeepAnEarlyLog(KeptValues values = {{"a", "1"}, {"b", "2"}}) {
     Boxed<Backup> backup;
     backup.Make() = {
         {.cluster = kForeign, .votes = {.configured_at = LogIndex(1)}},
-        {{"a", "1"}, {"b", "2"}},
+        std::move(values),
         kSalvaged};
     restore_ = ValueRestore(std::move(backup));
   }
@@ -73,54 +73,36 @@ TEST_F(ValueRestoreTest, SendsEachPartOnceUnlessItSeemsLost) {
   EXPECT_TRUE(NextSave().restore == nullptr);
 }
 
-TEST_F(ValueRestoreTest, SalvagedValuesLeaveAnOperatorsBackupAHeadStart) {
+TEST_F(ValueRestoreTest, OnlyOrderedValuesAreSent) {
   Lead({}, {.features = kAllFeatures});
-  Keep(kSalvaged);
-  EXPECT_FALSE(Sends());
-  Pass(absl::Seconds(3));
+  for (const Backup::Use use : {kSalvaged, kOutdated}) {
+    Keep(use);
+    Pass(absl::Seconds(10));
+    EXPECT_FALSE(Sends());
+  }
+  Keep(kOrdered);
   core_.phase = Phase::kLeaving;
   EXPECT_FALSE(Sends());
   core_.phase = Phase::kMember;
   EXPECT_TRUE(Sends());
-  Keep(kOutdated);
-  EXPECT_FALSE(Sends());
   Commit();
-  Keep(kSalvaged, {{"a", "other"}, {"b", "2"}});
+  KeepAnEarlyLog({{"a", "other"}, {"b", "2"}});
   EXPECT_FALSE(Sends());
   EXPECT_EQ(NextSave().orphans.size(), 1);
-  EXPECT_TRUE(Observed<ValuesRestored>().empty());
-  Keep(kSalvaged);
-  Sends();
-  EXPECT_EQ(Observed<ValuesRestored>().at(0).written, 2);
-  Keep(kOrdered);
-  Sends();
-  EXPECT_EQ(Observed<ValuesRestored>().at(1).skipped, 2);
 }
 
-TEST_F(ValueRestoreTest, ASupersededSourceWaitsOnlyBeforeItsFirstPart) {
+TEST_F(ValueRestoreTest, ANamedLogSendsAllItsPartsWithoutAPause) {
   core_.options.consensus.portions.entry_bytes = 1;
-  Lead({}, {.features = kAllFeatures});
   KeepAnEarlyLog();
-  restore_.HearOffer(core_, {.end = {kForeign, Term(1), LogIndex(5)}});
-  Pass(absl::Seconds(44));
-  EXPECT_FALSE(Sends());
-  Pass(absl::Seconds(2));
+  restore_.Offer(core_, {.cluster = kForeign, .is_lost = true});
+  restore_.NameSource(core_, metadata_, core_.offered.source);
+  EXPECT_EQ(NextSave().restore->use, kOrdered);
+  Lead({}, {.features = kAllFeatures});
   for (int part = 0; part < 3; ++part) {
     ASSERT_TRUE(Sends()) << "part " << part;
     Commit();
   }
   EXPECT_EQ(ValuesOf(core_.table()), (KeptValues{{"a", "1"}, {"b", "2"}}));
-}
-
-TEST_F(ValueRestoreTest, AnOfferThatCrossesTheFirstPartDelaysNoOtherPart) {
-  core_.options.consensus.portions.entry_bytes = 1;
-  Lead({}, {.features = kAllFeatures});
-  KeepAnEarlyLog();
-  Pass(absl::Seconds(3));
-  ASSERT_TRUE(Sends());
-  restore_.HearOffer(core_, {.end = {kForeign, Term(1), LogIndex(5)}});
-  Commit();
-  EXPECT_TRUE(Sends());
 }
 
 TEST_F(ValueRestoreTest, OnlyPastTicksOfJobsMoveToThePresent) {
@@ -155,16 +137,18 @@ TEST_F(ValueRestoreTest, CancelsATriggerThatMayHaveRun) {
   EXPECT_TRUE(NextSave().orphans.empty()) << "another survivor has no more";
 }
 
-TEST_F(ValueRestoreTest, WaitsForValuesThatAnotherFounderHasOffered) {
-  restore_.HearOffer(core_, {});
-  EXPECT_FALSE(restore_.ExpectsValues(core_));
-  restore_.HearOffer(core_, {.end = {kForeign, Term(1), LogIndex(5)}});
+TEST_F(ValueRestoreTest, ALeaderClosesTheTableForTheSourceOfAnotherFounder) {
+  restore_.NameSource(core_, metadata_, /*source=*/7);
   Lead({}, {.features = kAllFeatures});
+  EXPECT_TRUE(restore_.DelaysReads(core_));
+  EXPECT_TRUE(Sends());
+  Commit();
+  Apply({RestoreValues{.source = 1, .total = 1, .values = {{"a", "other"}}}});
   Sends();
-  EXPECT_TRUE(restore_.ExpectsValues(core_) && restore_.DelaysReads(core_));
-  Apply({RestoreValues{.source = 1, .total = 1, .values = {{"a", "1"}}}});
-  Sends();
-  EXPECT_FALSE(restore_.ExpectsValues(core_) || restore_.DelaysReads(core_));
+  EXPECT_TRUE(restore_.DelaysReads(core_));
+  Apply({RestoreValues{.source = 7, .total = 1, .values = {{"a", "named"}}}});
+  EXPECT_FALSE(restore_.DelaysReads(core_));
+  EXPECT_EQ(ValuesOf(core_.table()), (KeptValues{{"a", "named"}}));
 }
 
 TEST_F(ValueRestoreTest, ValuesOfItsOwnClusterAreKeptUntilThatCommits) {
