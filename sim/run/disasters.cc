@@ -50,6 +50,9 @@ void DisasterTrial::Start(Simulation& /*simulation*/) {
     case Disaster::kMovedMachine:
       MoveAMachine();
       break;
+    case Disaster::kMissingVolumes:
+      StartWithoutVolumes();
+      break;
   }
 }
 
@@ -196,6 +199,46 @@ void DisasterTrial::MoveAMachine() {
   judge_.ExpectOneCluster();
   for (const Hosts& hosts : {members_, spares_})
     DemandValue(hosts, keeps_first ? first : second);
+}
+
+void DisasterTrial::StartWithoutVolumes() {
+  const std::string value = Store(members_[0]);
+  simulation_.Wait(absl::Seconds(1));
+  judge_.ExpectOneCluster();
+  // The founder must know better: by the option, its metadata or a survivor.
+  enum class Sign : uint8_t { kOption, kMetadata, kSurvivor };
+  const auto sign = static_cast<Sign>(chance_.Below(3));
+  world_.node_options(members_[0]).await_init = sign == Sign::kOption;
+  Hosts blank = members_;
+  if (sign == Sign::kSurvivor) blank.pop_back();
+  std::map<HostId, SavedState> volumes;
+  for (const HostId host : blank) {
+    world_.Crash(host);
+    volumes[host] = world_.disk(host).contents();
+    SavedState rest;
+    if (sign == Sign::kMetadata) rest.memory = volumes[host].memory;
+    world_.ReplaceDisk(host, rest);
+  }
+  for (const HostId host : blank) world_.Start(host);
+  // A survivor that has not seen the loss yet lets them join for half a minute.
+  simulation_.Wait(chance_.Between(4 * kOutage, 8 * kOutage));
+  for (const HostId host : blank)
+    Demand(ClusterAt(host).IsNone(), host, "is in a cluster without an order");
+  Demand(world_.node(members_[0])->FindAwaitedOrder().kind ==
+             (sign == Sign::kOption ? AwaitedOrder::Kind::kInit
+                                    : AwaitedOrder::Kind::kRecovery),
+         members_[0], "does not say for which order it waits");
+  if (sign == Sign::kSurvivor && Toss()) {
+    judge_.NoteDeclaredLost(ClusterAt(members_.back()));
+    Recover(members_.back());
+    return DemandValue(members_, value);
+  }
+  for (const HostId host : blank) world_.Crash(host);
+  for (const HostId host : blank) {
+    world_.ReplaceDisk(host, volumes[host]);
+    world_.Start(host);
+  }
+  DemandValue(members_, value);
 }
 
 // --- What the operator does --------------------------------------------------

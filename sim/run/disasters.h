@@ -24,6 +24,7 @@ enum class Disaster : uint8_t {
   kClonedDisks,
   kRevertedDisks,
   kMovedMachine,
+  kMissingVolumes,
 };
 
 // Plays one disaster with durable agents, which it starts itself. The first
@@ -52,6 +53,7 @@ class DisasterTrial : public Workload {
   void CloneDisks();
   void RevertDisks();
   void MoveAMachine();
+  void StartWithoutVolumes();
 
   void Configure(const Hosts& hosts, const Hosts& seeds);
   void Bootstrap(const Hosts& hosts);

@@ -18,6 +18,7 @@
 #include "sim/judge/continuity.h"
 #include "sim/judge/exact_leases.h"
 #include "sim/judge/lineage.h"
+#include "sim/judge/ordered_changes.h"
 #include "sim/judge/refusal_causes.h"
 #include "sim/judge/true_reports.h"
 #include "sim/recovery/clean_up.h"
@@ -77,15 +78,19 @@ void Parts::ListJudges(Shared& shared) {
   shared.causes = Add<RefusalCauses>(judge_);
   Add<ExactLeases>(judge_);
   Add<TrueReports>(judge_);
+  if (plan_.hosts[0].keeps_disk && plan_.is_current())
+    Add<OrderedChanges>(judge_);
   reports_.emplace_back([this](RunResult& result) {
     ReportCoverage(plan_, *world_, *judge_, result);
   });
 }
 
 void Parts::ListWorkloads(Shared& shared) {
-  const bool has_jobs = plan_.operations.recovers && plan_.is_current() &&
-                        plan_.has_large_table() && plan_.judge.one_birth &&
-                        plan_.judge.clocks_in_bound;
+  const bool is_durable = plan_.hosts[0].keeps_disk && !plan_.only_leaves() &&
+                          std::holds_alternative<std::monostate>(plan_.trial);
+  const bool has_jobs = (plan_.operations.recovers || is_durable) &&
+                        plan_.is_current() && plan_.has_large_table() &&
+                        plan_.judge.one_birth && plan_.judge.clocks_in_bound;
   auto jobs = std::make_unique<JobClient>(choices_, judge_, has_jobs);
   shared.runbooks = Add<Operator>(plan_.operations, plan_.agents.has_agents,
                                   choices_, simulation_, jobs.get());

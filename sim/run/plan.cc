@@ -116,7 +116,7 @@ Plan Plan::Draw(ChoiceSource* choices) {
     return plan;
   }
   if (Chance fate(choices, "plan-disaster"); fate.Happens(Rate::Percent(4)))
-    return ForDisaster(choices, static_cast<Disaster>(fate.Below(4)));
+    return ForDisaster(choices, static_cast<Disaster>(fate.Below(5)));
   Chance calm(choices, "plan-calm-trial");
   if (calm.Happens(Rate::Percent(15)))
     return ForCalmTrial(choices, DrawCalmWorld(calm));

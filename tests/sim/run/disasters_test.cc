@@ -24,7 +24,8 @@ INSTANTIATE_TEST_SUITE_P(Disasters, DisasterTest,
                          testing::Values(Disaster::kLostMachinesReturn,
                                          Disaster::kClonedDisks,
                                          Disaster::kRevertedDisks,
-                                         Disaster::kMovedMachine));
+                                         Disaster::kMovedMachine,
+                                         Disaster::kMissingVolumes));
 
 }  // namespace
 }  // namespace cachalot::sim
