@@ -69,6 +69,7 @@ NodeOptions DurableWorld::OptionsOf(HostId host, Flags flags) const {
   node.token_base =
       TokenCounter::BaseAt(kWallClockStart + now_.nanoseconds(), turns_);
   node.force_bootstrap = flags != Flags::kUsual;
+  node.await_init = AwaitsInit(host);
   if (shelves_[host.value() - 1].runs_alone) {
     node.is_own_seed = true;
     return node;

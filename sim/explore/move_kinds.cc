@@ -90,6 +90,7 @@ void SaveBackup(DurableWorld& world, HostId host) {
 void Init(DurableWorld& world, HostId host) {
   if (!world.machine(host).is_up()) return;
   world.judge().NoteInitOrdered(host);
+  world.Tell(host, InitOrdered());
 }
 
 void Recover(DurableWorld& world, HostId host) {

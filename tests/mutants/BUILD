@@ -387,6 +387,13 @@ mutants(
             "//engine/membership:membership_beliefs.cc": ["refuted_member_accused_again"],
             "//engine/membership:membership_probing.cc": ["suspect_is_not_challenged"],
         },
+        "//tests/sim/explore:durable_rules_test": {
+            "//engine/birth:decision.cc": [
+                "blank_founders_ignore_await_init",
+                "founders_ignore_an_earlier_cluster",
+            ],
+            "//engine/lifecycle:cluster_stake.cc": ["locks_protect_nothing"],
+        },
         "//tests/sim/run:disasters_test": {
             "//engine/lifecycle:clone_guard.cc": ["clone_replaces_its_original"],
             "//engine/lifecycle:cluster_stake.cc": ["stored_values_protect_nothing"],
@@ -443,13 +450,8 @@ mutants(
             ],
         },
         "//tests/engine/node:awaited_order_test": {
-            "//engine/birth:decision.cc": [
-                "blank_founders_ignore_await_init",
-                "founders_ignore_an_earlier_cluster",
-            ],
             "//engine/birth:source_choice.cc": ["different_backups_bootstrap"],
             "//engine/lifecycle:bootstrap.cc": ["proof_replaces_a_durable_cluster"],
-            "//engine/lifecycle:cluster_stake.cc": ["locks_protect_nothing"],
             "//engine/lifecycle:mandate.cc": ["sole_founders_bootstrap_apart"],
             "//engine/lifecycle:restore_hold.cc": ["table_opens_without_its_source"],
         },
