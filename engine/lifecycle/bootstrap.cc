@@ -315,6 +315,9 @@ void Bootstrap::AnswerSeeker(NodeCore& core, const Metadata& metadata,
                              const Envelope& envelope, const PushPull& list,
                              const Origin& origin) {
   if (list.is_reply || to_seek_.has_value()) return;
+  // The seeker would take the end of its old cluster for an order to replace
+  // the present one.
+  if (core.options.keeps_log && metadata.memory().remembers_cluster()) return;
   PushPull votes = core.membership.IntroduceSelf();
   votes.is_reply = true;  // to be noted, not answered
   if (!metadata.TellPast(core, list.sought, votes)) return;

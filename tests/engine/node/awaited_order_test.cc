@@ -182,6 +182,21 @@ TEST_F(AwaitedOrderTest, TheLastLeaveIsAnOrderEvenIfASessionIsLeft) {
   Take(1, "k");
 }
 
+TEST_F(AwaitedOrderTest, AnOrderForAnEarlierClusterReplacesNoLaterOne) {
+  StartMembers(3);
+  const std::map<int, SavedState> first = StopFounders();
+  Restart(1);
+  cluster_.Run(absl::Seconds(15));
+  cluster_.Deliver(1, RecoveryOrdered());
+  Store(1, "k", "v");
+  const std::map<int, SavedState> second = StopFounders();
+  StartWith(1, {.memory = second.at(1).memory});
+  StartWith(2, {.memory = first.at(2).memory});
+  cluster_.Run(absl::Seconds(15));
+  for (const int node : {1, 3}) StartEmpty(node);
+  ExpectFoundersToAwait(Kind::kRecovery);
+}
+
 TEST_F(AwaitedOrderTest, FoundersWithDifferentBackupsNameTheLatest) {
   StartMembers(3);
   Store(1, "k", "monday");
