@@ -49,6 +49,13 @@ bool HasFailedSinceAnswer(const NodeCore& core, NodeId voter) {
          core.consensus.LastAnswer(voter) < failed;
 }
 
+// A leader judges its own disk as it judges those of its followers (rule 27).
+bool LeadsWithoutSaving(const NodeCore& core) {
+  const Consensus& consensus = core.consensus;
+  return consensus.leads() && consensus.saved() < consensus.last_save() &&
+         consensus.SaveTime(core.now.slow) >= consensus.SavePatience();
+}
+
 // Members of one kind are eligible for a vote under the same conditions. A zone
 // needs its copies of the log, whoever of that kind ranks higher elsewhere.
 int KindOf(Profile profile) {
@@ -262,7 +269,7 @@ Survival FindSurvival(const NodeCore& core) {
     added.address = core.AddressOf(voter.id).value_or(voter.address);
     if (voter.id == core.id()) {
       added.name = core.options.name;
-      added.is_alive = true;
+      added.is_alive = !LeadsWithoutSaving(core);
       return;
     }
     const auto member = core.membership.others().find(voter.id);
