@@ -255,7 +255,7 @@ std::vector<VoterHealth> JudgeVoters(const NodeCore& core, NodeId kicked) {
   return health;
 }
 
-Survival FindSurvival(const NodeCore& core) {
+Survival FindSurvival(const NodeCore& core, bool can_save) {
   Survival survival;
   const Configuration& configuration = core.consensus.configuration();
   const auto add = [&](const Voter& voter) {
@@ -269,7 +269,7 @@ Survival FindSurvival(const NodeCore& core) {
     added.address = core.AddressOf(voter.id).value_or(voter.address);
     if (voter.id == core.id()) {
       added.name = core.options.name;
-      added.is_alive = !LeadsWithoutSaving(core);
+      added.is_alive = can_save && !LeadsWithoutSaving(core);
       return;
     }
     const auto member = core.membership.others().find(voter.id);

@@ -21,7 +21,8 @@ std::vector<Voter> ChooseLearners(NodeCore& core);
 std::vector<VoterHealth> JudgeVoters(const NodeCore& core, NodeId kicked);
 
 // How many voter failures the cluster tolerates, as far as this node knows.
-Survival FindSurvival(const NodeCore& core);
+// Without `can_save`, this node does not count itself.
+Survival FindSurvival(const NodeCore& core, bool can_save = true);
 
 }  // namespace cachalot
 

@@ -145,7 +145,10 @@ class Node {
   // How full the limits are, as far as this node knows.
   std::vector<LimitUse> ListLimits() const;
   // How many deaths the cluster survives. Local: it may lag behind the cluster.
-  Survival FindSurvival() const { return cachalot::FindSurvival(core_); }
+  // `can_save`: the driver knows of no problem with this node's disk.
+  Survival FindSurvival(bool can_save = true) const {
+    return cachalot::FindSurvival(core_, can_save);
+  }
   UpgradeStatus FindUpgrade() const {
     return FindUpgradeStatus(core_, has_table_copy());
   }

@@ -1,6 +1,7 @@
 #include "io/disk/kept_memory.h"
 
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -232,6 +233,17 @@ std::function<absl::Status(absl::Span<const StateChange>)> SaveMemories(
   };
 }
 
+// A journal has reserved its space, so it can be written long after the disk
+// has filled up, whereas the next election needs a new file of metadata. The
+// write decides, because root may use blocks that statvfs(3) does not offer.
+absl::Status CheckRoom(StateDir& state) {
+  struct statvfs disk = {};
+  const bool seems_full = statvfs(state.path().c_str(), &disk) == 0 &&
+                          ((disk.f_blocks > 0 && disk.f_bavail == 0) ||
+                           (disk.f_files > 0 && disk.f_favail == 0));
+  return seems_full ? state.Save(state.memory()) : absl::OkStatus();
+}
+
 // The latest modification time of a journal file.
 std::optional<absl::Time> FindLastWrite(const std::string& directory) {
   std::optional<absl::Time> last;
@@ -380,7 +392,8 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
                                             : SaveMemories(state, log)),
        .log = log,
        .on_failed_sync = choice.on_failed_sync,
-       .idle_write = absl::Seconds(2)});
+       .idle_write = absl::Seconds(2),
+       .check_room = [state] { return CheckRoom(*state); }});
   if (!writer.ok()) return writer.status();
   kept.writer = *std::move(writer);
   return kept;

@@ -53,13 +53,15 @@ struct SaveWriter::State {
   explicit State(Options given) : options(std::move(given)) {}
 
   void Run();
+  void CheckRoomIfDue();
   void NoteWritten(SaveId save, absl::Duration took);
   void NoteFailed(const absl::Status& status);
   void GiveUp(const absl::Status& status);
 
   const Options options;
-  std::thread thread;              // of the writer
-  std::optional<Trouble> trouble;  // of the thread
+  std::thread thread;                   // of the writer
+  std::optional<Trouble> trouble;       // of the thread
+  SteadyTime checked_at = SteadyNow();  // of the thread
 
   // Held during the calls, so that Stop() can end them.
   std::mutex callback_mutex;
@@ -72,6 +74,7 @@ struct SaveWriter::State {
   std::condition_variable has_changed;
   std::optional<Job> pending;  // not written yet, though it may be under way
   absl::Status problem;
+  absl::Status room;  // the last result of Options::check_room
   SaveTimes times;
   bool is_stopping = false;
   bool has_ended = false;
@@ -79,6 +82,7 @@ struct SaveWriter::State {
 
 void SaveWriter::State::Run() {
   for (;;) {
+    CheckRoomIfDue();
     std::unique_lock<std::mutex> lock(mutex);
     if (trouble.has_value()) {
       has_changed.wait_for(lock, absl::ToChronoNanoseconds(trouble->wait),
@@ -110,6 +114,17 @@ void SaveWriter::State::Run() {
   const std::lock_guard<std::mutex> lock(mutex);
   has_ended = true;
   has_changed.notify_all();
+}
+
+void SaveWriter::State::CheckRoomIfDue() {
+  if (options.check_room == nullptr || trouble.has_value() ||
+      Since(checked_at) < options.idle_write) {
+    return;
+  }
+  checked_at = SteadyNow();
+  absl::Status status = options.check_room();
+  const std::lock_guard<std::mutex> lock(mutex);
+  room = std::move(status);
 }
 
 void SaveWriter::State::NoteWritten(SaveId save, absl::Duration took) {
@@ -145,6 +160,7 @@ void SaveWriter::State::NoteFailed(const absl::Status& status) {
   {
     const std::lock_guard<std::mutex> lock(mutex);
     problem = status;
+    room = absl::OkStatus();  // it must not outlast this problem
   }
   if (trouble->told_at.has_value() &&
       Since(*trouble->told_at) < options.repeat) {
@@ -209,7 +225,7 @@ void SaveWriter::Save(SaveId save, StateChange change) {
 absl::Status SaveWriter::problem() const {
   if (fork_guard_.IsForked()) return absl::OkStatus();
   const std::lock_guard<std::mutex> lock(state_->mutex);
-  return state_->problem;
+  return state_->problem.ok() ? state_->room : state_->problem;
 }
 
 SaveTimes SaveWriter::times() const {

@@ -47,6 +47,10 @@ class SaveWriter {
     // After so long without a save, `write` is called without changes, so that
     // it can look after its files. Its result is ignored: nothing waits for it.
     absl::Duration idle_write = absl::Hours(24);
+    // If set, it is called between writes, at most once in `idle_write`, on the
+    // writer's thread. An error predicts that a later write fails: problem()
+    // reports it, but no write is held back.
+    std::function<absl::Status()> check_room;
   };
 
   // Errors: ResourceExhausted (no thread).
@@ -65,7 +69,7 @@ class SaveWriter {
   // calls. Without effect after Stop().
   void Save(SaveId save, StateChange change);
 
-  // Why the latest try failed; OK if it did not, or if there was none.
+  // Why the latest try or Options::check_room failed; OK if neither did.
   absl::Status problem() const;
   SaveTimes times() const;
 

@@ -145,7 +145,7 @@ AgentStatus NodeDriver::Status() {
                                        : 0},
       .seeds = node.options().seeds,
       .session_ttl_max = node.FindSessionTtlMax(),
-      .survival = voter_names_.Complete(node.FindSurvival()),
+      .survival = voter_names_.Complete(node.FindSurvival(DiskProblem().ok())),
       .outage = voter_names_.Complete(node.FindOutage()),
       .locks = node.table().lock_count() - node.table().CountAnchors(),
       .elections_won = node.consensus().counters().elections_won,

@@ -81,6 +81,16 @@ bool HasVote(const AgentStatus& status) {
       [&](const Survival::Voter& voter) { return voter.id == status.id; });
 }
 
+// A voter that cannot save is not counted, so the quorum does not rest on it.
+bool IsNeededForQuorum(const AgentStatus& status) {
+  const Survival& survival = status.survival;
+  const bool is_counted =
+      absl::c_any_of(survival.voters, [&](const Survival::Voter& voter) {
+        return voter.id == status.id && voter.is_alive;
+      });
+  return !survival.has_majority || (is_counted && survival.deaths == 0);
+}
+
 Answer RefuseToLeave(absl::string_view reason) {
   return Refused(
       Outcome::kRefused,
@@ -273,7 +283,7 @@ void LockService::StopWithoutLeaving(bool is_forced, AnswerCallback done) {
   }
   const AgentStatus status = driver_->Status();
   if (is_forced || !HasVote(status)) return done(StopUnlessNeeded(false));
-  if (status.survival.deaths == 0) return done(StopUnlessNeeded(true));
+  if (IsNeededForQuorum(status)) return done(StopUnlessNeeded(true));
   // Another voter may have stopped a moment ago.
   Ask(RollCallRequest{},
       [this, done = std::move(done)](const Answer& roll) mutable {

@@ -269,10 +269,12 @@ sh_test(
     data = [
         "runbook.py",
         "//tests/released:survey.py",
+        "//tests/runner:needs",
         "//tools:cachalot",
     ],
 ) for name in [
     "backups_test",
+    "full_disk_test",
     "recovery_test",
     "stored_values_test",
 ]]

@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+"""The failure tolerance does not count a voter whose disk is full."""
+
+import errno
+import os
+import pathlib
+import subprocess
+import sys
+import unittest
+import urllib.request
+
+sys.path.insert(0, os.getcwd())
+
+from tests.e2e.runbook import PROGRAM, RunbookTest  # noqa: E402
+from tests.released.survey import PATIENCE_S, Agent, await_true, free_address  # noqa: E402
+from tests.runner.needs import skip_without  # noqa: E402
+
+MOUNT = 'mount -n -t tmpfs -o size=8m,mode=700 none "$0" && exec "$@"'
+
+
+class SmallDiskAgent(Agent):
+    """An agent whose data directory is on a tmpfs of its own."""
+
+    def __init__(self, folder: pathlib.Path, name: str, join: Agent | None) -> None:
+        self.disk = folder / name
+        self.disk.mkdir()
+        self.http = free_address()
+        flags = "--data-dir", self.disk / "data", "--http", self.http
+        super().__init__(PROGRAM, folder, name, *flags, join=join)
+
+    def start(self) -> None:
+        namespace = ["unshare", "--map-root-user", "--mount", "sh", "-c", MOUNT, self.disk]
+        with open(self.log, "a") as log:
+            self.process = subprocess.Popen([*namespace, *self.words], stdout=log)
+
+    def filler(self) -> pathlib.Path:
+        return pathlib.Path(f"/proc/{self.process.pid}/root{self.disk}/filler")
+
+    def fill_disk(self) -> None:
+        """Takes all free space, also what a save has released since the last call."""
+        try:
+            with open(self.filler(), "ab") as filler:
+                filler.write(bytes(9 << 20))
+        except OSError as error:
+            if error.errno != errno.ENOSPC:
+                raise
+
+    def survival(self) -> dict:
+        return self.ask("status")["survival"]
+
+
+class FullDiskTest(RunbookTest):
+    def start_on_small_disks(self, size: int) -> list[SmallDiskAgent]:
+        skip_without(self, "user-namespaces")
+        agents: list[SmallDiskAgent] = []
+        for i in range(size):
+            join = agents[0] if agents else None
+            agents.append(self.enterContext(SmallDiskAgent(self.folder, f"n{i + 1}", join)))
+            agents[-1].await_grants()
+        for agent in agents:
+            await_true("all voters", lambda at=agent: at.survival()["deaths"] == size // 2)
+        return agents
+
+    def fill_until_reported(self, agent: SmallDiskAgent) -> dict:
+        """Returns the first status that reports the full disk."""
+        status = {}
+
+        def is_reported() -> bool:
+            agent.fill_disk()
+            status.update(agent.ask("status"))
+            return any("cannot save" in problem for problem in status["problems"])
+
+        await_true("the report of the full disk", is_reported)
+        return status
+
+    def test_an_idle_voter_omits_itself_until_its_disk_has_room(self) -> None:
+        full = self.start_on_small_disks(3)[2]
+        survival = self.fill_until_reported(full)["survival"]
+        self.assertEqual(survival["deaths"], 0)
+        with urllib.request.urlopen(f"http://{full.http}/metrics", timeout=PATIENCE_S) as metrics:
+            self.assertIn(b"\ncachalot_deaths_survived 0\n", metrics.read())
+        full.filler().unlink()
+        await_true("the former tolerance", lambda: full.survival()["deaths"] == 1)
+        await_true("the end of the report", lambda: not full.ask("status")["problems"])
+
+    def test_the_others_omit_a_voter_whose_write_has_failed_and_it_may_stop(self) -> None:
+        first, second, full = self.start_on_small_disks(3)
+        self.fill_until_reported(full)
+
+        def is_omitted() -> bool:
+            first.run("run", "k", "--", PROGRAM, "value", "k", "--set", "v" * 4000, "--stay")
+            return all(agent.survival()["deaths"] == 0 for agent in (first, second))
+
+        await_true("the lower tolerance at the others", is_omitted)
+        await_true("the stop", lambda: full.run("stop").returncode == 0)
+
+    def test_the_only_voter_has_no_quorum(self) -> None:
+        (full,) = self.start_on_small_disks(1)
+        self.assertFalse(self.fill_until_reported(full)["survival"]["has_majority"])
+
+
+if __name__ == "__main__":
+    unittest.main()
