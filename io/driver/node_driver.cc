@@ -118,7 +118,15 @@ Answer NodeDriver::ReadLocally(const Request& request) {
   if (const auto* list = std::get_if<ListLocksRequest>(&request)) {
     return node().LocalLocks(*list, ReadClock());
   }
-  return {.outcome = Outcome::kOk, .members = node().Members()};
+  std::vector<MemberInfo> members = node().Members();
+  // A member that was down during its kick cannot say that it has left.
+  for (MemberInfo& member : members) {
+    if (member.state == MemberState::kFailed &&
+        node().consensus().configuration().HasKicked(member.id)) {
+      member.state = MemberState::kLeft;
+    }
+  }
+  return {.outcome = Outcome::kOk, .members = std::move(members)};
 }
 
 AgentStatus NodeDriver::Status() {

@@ -1,6 +1,7 @@
 #include "io/service/administration.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -43,18 +44,77 @@ void Prefer(const Predicate& counts, std::vector<MemberInfo>& members) {
 // So many members of one name are listed.
 constexpr size_t kListedMax = 8;
 
-std::string ListOf(const std::vector<MemberInfo>& members) {
+// Each id stands between `before` and `after`.
+std::string ListOf(const std::vector<MemberInfo>& members,
+                   absl::string_view before = "",
+                   absl::string_view after = "") {
   const size_t listed = std::min(members.size(), kListedMax);
   std::string text = absl::StrJoin(
       members.begin(), members.begin() + static_cast<ptrdiff_t>(listed), " or ",
-      [](std::string* text, const MemberInfo& m) {
-        absl::StrAppend(text, m.id.ToString(), " (", m.address.ToString(), ", ",
-                        MemberStateName(m.state), ")");
+      [&](std::string* text, const MemberInfo& m) {
+        absl::StrAppend(text, before, m.id.ToString(), after, " (",
+                        m.address.ToString(), ", ", MemberStateName(m.state),
+                        ")");
       });
   if (listed < members.size()) {
     absl::StrAppend(&text, " or one of ", members.size() - listed, " more");
   }
   return text;
+}
+
+// The members that `who` means and that have not left; at least one.
+absl::StatusOr<std::vector<MemberInfo>> FindMatches(
+    const std::vector<MemberInfo>& members, absl::string_view who) {
+  std::vector<MemberInfo> meant;
+  std::copy_if(members.begin(), members.end(), std::back_inserter(meant),
+               [who](const MemberInfo& m) { return Means(who, m); });
+  if (meant.empty()) {
+    return absl::NotFoundError(
+        absl::StrCat("no member has the name or id ", who));
+  }
+  std::erase_if(meant, std::not_fn(HasNotLeft));
+  if (meant.empty()) return absl::NotFoundError(absl::StrCat(who, " has left"));
+  return meant;
+}
+
+// A leader that has joined or restarted since a member failed does not list
+// that member, but the asking member may still know it, or know its vote.
+void AddFailedMembers(const std::vector<MemberInfo>& local,
+                      const AgentStatus& status,
+                      std::vector<MemberInfo>& members) {
+  const auto add = [&members](const MemberInfo& member) {
+    const auto is_same = [&](const MemberInfo& m) { return m.id == member.id; };
+    if (std::none_of(members.begin(), members.end(), is_same))
+      members.push_back(member);
+  };
+  for (const MemberInfo& member : local) {
+    if (member.state == MemberState::kFailed) add(member);
+  }
+  for (const Survival::Voter& voter : status.survival.voters) {
+    if (voter.is_alive || voter.name.empty()) continue;
+    add({.id = voter.id,
+         .name = voter.name,
+         .address = voter.address,
+         .state = MemberState::kFailed,
+         .role = MemberRole::kVoter});
+  }
+}
+
+// The leader lists a member that was down during its kick as failed, and
+// `local` as left. Such a member stays only if `who` means no other, so that a
+// kick can be repeated.
+void DropKickedMembers(const std::vector<MemberInfo>& local,
+                       absl::string_view who,
+                       std::vector<MemberInfo>& members) {
+  const auto is_candidate = [&](const MemberInfo& member) {
+    const auto shows_kick = [&](const MemberInfo& m) {
+      return m.id == member.id && m.state == MemberState::kLeft;
+    };
+    return Means(who, member) && HasNotLeft(member) &&
+           (StillCounts(member) ||
+            std::none_of(local.begin(), local.end(), shows_kick));
+  };
+  Prefer(is_candidate, members);
 }
 
 Answer Refused(absl::string_view text) {
@@ -65,24 +125,27 @@ Answer Refused(absl::string_view text) {
 
 absl::StatusOr<MemberInfo> FindMember(const std::vector<MemberInfo>& members,
                                       absl::string_view who) {
-  std::vector<MemberInfo> meant;
-  std::copy_if(members.begin(), members.end(), std::back_inserter(meant),
-               [who](const MemberInfo& m) { return Means(who, m); });
+  absl::StatusOr<std::vector<MemberInfo>> meant = FindMatches(members, who);
+  if (!meant.ok()) return meant.status();
   // The earlier processes of a member that is restarted often are listed for a
   // day.
-  Prefer(HasNotLeft, meant);
-  Prefer(StillCounts, meant);
-  if (meant.empty()) {
-    return absl::NotFoundError(
-        absl::StrCat("no member has the name or id ", who));
-  }
-  if (!HasNotLeft(meant.front())) {
-    return absl::NotFoundError(absl::StrCat(who, " has left"));
-  }
-  if (meant.size() == 1) return std::move(meant.front());
+  Prefer(StillCounts, *meant);
+  if (meant->size() == 1) return std::move(meant->front());
   return absl::FailedPreconditionError(
-      absl::StrCat(meant.size(), " members match ", who,
-                   ": select one by its id, ", ListOf(meant)));
+      absl::StrCat(meant->size(), " members match ", who,
+                   ": select one by its id, ", ListOf(*meant)));
+}
+
+absl::StatusOr<MemberInfo> FindMemberToKick(
+    const std::vector<MemberInfo>& members, absl::string_view who) {
+  absl::StatusOr<std::vector<MemberInfo>> meant = FindMatches(members, who);
+  if (!meant.ok()) return meant.status();
+  if (meant->size() == 1) return std::move(meant->front());
+  // The list is limited, and must not omit a member that runs or votes.
+  std::stable_partition(meant->begin(), meant->end(), StillCounts);
+  return absl::FailedPreconditionError(absl::StrCat(
+      meant->size(), " members match ", who, ": select one by its id, with ",
+      ListOf(*meant, "`cachalot kick ", "`")));
 }
 
 void TransferLeader(LockService& service, std::string who,
@@ -113,10 +176,15 @@ void KickMember(LockService& service, std::string who,
       ListMembersRequest{}, [&service, who = std::move(who),
                              done = std::move(done)](Answer list) mutable {
         if (list.outcome != Outcome::kOk) return done(std::move(list));
-        const absl::StatusOr<MemberInfo> member = FindMember(list.members, who);
+        const AgentStatus status = service.Status();
+        const Answer local = service.driver().ReadLocally(ListMembersRequest());
+        AddFailedMembers(local.members, status, list.members);
+        DropKickedMembers(local.members, who, list.members);
+        const absl::StatusOr<MemberInfo> member =
+            FindMemberToKick(list.members, who);
         if (!member.ok()) return done(Refused(member.status().message()));
         // It could not be answered: it would be on its way out.
-        if (member->id == service.Status().id) {
+        if (member->id == status.id) {
           return done(Refused(absl::StrCat(
               who,
               " is the member that received this request: use `cachalot "

@@ -25,6 +25,15 @@ namespace cachalot {
 absl::StatusOr<MemberInfo> FindMember(const std::vector<MemberInfo>& members,
                                       absl::string_view who);
 
+// Like FindMember(), but for a request that cannot be undone: it prefers no
+// member to another. A machine that was rebuilt under its name is two members,
+// the failed one and its replacement.
+//
+// Errors: NotFound; FailedPrecondition (several: has the command for each of up
+// to eight).
+absl::StatusOr<MemberInfo> FindMemberToKick(
+    const std::vector<MemberInfo>& members, absl::string_view who);
+
 // On the driver's thread, as all calls of LockService. The answers are those of
 // TransferLeaderRequest and KickRequest, and kRefused with a reason.
 

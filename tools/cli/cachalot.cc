@@ -445,7 +445,8 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
       app, line.client, "kick",
       "Remove a member from the cluster\n\nIt loses its vote at once. If it is "
       "reachable, it releases its locks and exits; otherwise its locks are "
-      "held until their leases expire.",
+      "held until their leases expire. A name that several members have is "
+      "refused, and their ids are listed.",
       "cachalot kick lock3\n"
       "  cachalot kick 1ea2f691");
   AddOperand(kick, "member", admin.member, which)->required();

@@ -81,6 +81,28 @@ TEST(FindMemberTest, OfManyAFewAreNamed) {
   EXPECT_LT(several.message().size(), 1000u);
 }
 
+TEST(FindMemberToKickTest, PrefersNoMemberThatHasNotLeft) {
+  const MemberInfo now = MemberOf(1, "n1");
+  const MemberInfo dead = MemberOf(2, "n1", MemberState::kFailed);
+  const MemberInfo gone = MemberOf(3, "n1", MemberState::kLeft);
+  const absl::Status both = FindMemberToKick({dead, now, gone}, "n1").status();
+  EXPECT_TRUE(absl::IsFailedPrecondition(both));
+  EXPECT_THAT(both.message(), HasSubstr("2 members match n1"));
+  EXPECT_THAT(both.message(), HasSubstr("`cachalot kick " + dead.id.ToString() +
+                                        "` (10.0.0.2:7946, failed)"));
+  EXPECT_EQ(FindMemberToKick({dead, now}, dead.id.ToString())->id, dead.id);
+  EXPECT_EQ(FindMemberToKick({gone, now}, "n1")->id, now.id);
+}
+
+TEST(FindMemberToKickTest, ListsTheLiveMemberAmongManyFailedOnes) {
+  std::vector<MemberInfo> members;
+  for (uint64_t i = 1; i <= 20; ++i)
+    members.push_back(MemberOf(i, "n1", MemberState::kFailed));
+  members.push_back(MemberOf(21, "n1"));
+  EXPECT_THAT(FindMemberToKick(members, "n1").status().message(),
+              HasSubstr(members.back().id.ToString()));
+}
+
 // The member that is kicked is told at once, and its holders with it.
 TEST(AdministrationTest, WhoIsKickedGivesItsLocksBackAndLeaves) {
   const std::unique_ptr<Coordinator> founder = StartFounder();
