@@ -221,6 +221,15 @@ void AddCert(CLI::App& app, CommandLine& line) {
   AddOption(command, "--san", "HOST,...", line.cert.hosts,
             "more DNS names or IP addresses of the members, for HTTPS clients")
       ->allow_extra_args(false);
+  CLI::Option* const serial =
+      AddOption(command, "--serial", "HEX", line.cert.serials,
+                "for revoke: only the certificate with this serial number; can "
+                "be repeated")
+          ->allow_extra_args(false);
+  command
+      .add_flag("--all", line.cert.all,
+                "for revoke: every certificate of a name that has several")
+      ->excludes(serial);
   command.callback([&line] {
     line.cert.hosts = SplitList(line.cert.hosts, ", \t\n");
     line.exit_code = MakeCertificates(line.cert);

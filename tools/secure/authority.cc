@@ -33,6 +33,9 @@
 namespace cachalot::tools {
 namespace {
 
+// A certificate is valid from so long before it was issued.
+constexpr absl::Duration kClockMargin = absl::Hours(1);
+
 struct Signer {
   Owned<X509> certificate;
   Owned<EVP_PKEY> key;
@@ -71,7 +74,7 @@ Signer Make(const std::string& name, const Authority::Validity& validity,
       X509_set_issuer_name(
           certificate, X509_get_subject_name(issuer->certificate.get())) == 1 &&
       ASN1_TIME_set(X509_getm_notBefore(certificate),
-                    absl::ToTimeT(validity.from - absl::Hours(1))) != nullptr &&
+                    absl::ToTimeT(validity.from - kClockMargin)) != nullptr &&
       ASN1_TIME_set(X509_getm_notAfter(certificate), absl::ToTimeT(end)) !=
           nullptr &&
       X509_set_pubkey(certificate, made.key.get()) == 1;
@@ -160,14 +163,64 @@ absl::Status SignAndSave(X509_CRL* list, const Signer& authority,
       0644);
 }
 
-void AddToList(X509* certificate, X509_CRL* list) {
+bool IsListed(X509* certificate, X509_CRL* list) {
   X509_REVOKED* entry = nullptr;
-  if (X509_CRL_get0_by_cert(list, &entry, certificate) != 0) return;
-  entry = X509_REVOKED_new();
+  return X509_CRL_get0_by_cert(list, &entry, certificate) != 0;
+}
+
+void AddToList(X509* certificate, X509_CRL* list) {
+  if (IsListed(certificate, list)) return;
+  X509_REVOKED* const entry = X509_REVOKED_new();
   X509_REVOKED_set_serialNumber(entry, X509_get_serialNumber(certificate));
   // Nobody knows since when its key is in other hands.
   X509_REVOKED_set_revocationDate(entry, X509_getm_notBefore(certificate));
   X509_CRL_add0_revoked(list, entry);
+}
+
+std::string SerialOf(const X509* certificate) {
+  const ASN1_INTEGER* const serial = X509_get0_serialNumber(certificate);
+  return absl::AsciiStrToUpper(absl::BytesToHexString(absl::string_view(
+      reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
+      static_cast<size_t>(ASN1_STRING_length(serial)))));
+}
+
+absl::Time ToTime(const ASN1_TIME* time) {
+  tm fields = {};
+  // A certificate whose end cannot be read does not count as expired.
+  if (ASN1_TIME_to_tm(time, &fields) != 1) return absl::InfiniteFuture();
+  return absl::FromTM(fields, absl::UTCTimeZone());
+}
+
+// What the files of an authority say about one name.
+struct Records {
+  Signer signer;
+  std::vector<Owned<X509>> certificates;  // at least one
+  Owned<X509_CRL> list;
+};
+
+absl::StatusOr<Records> ReadRecords(const Authority& authority,
+                                    const std::string& name) {
+  const CertificateFiles files = authority.FilesOf("ca");
+  absl::StatusOr<Signer> signer = LoadAuthority(files);
+  auto issued = ReadCertificates(authority.FilesOf("issued").cert);
+  auto lists = ReadRevocations(files.crl);
+  for (const absl::Status& status :
+       {signer.status(), issued.status(), lists.status()}) {
+    if (!status.ok()) return status;
+  }
+  if (lists->size() > 1) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        files.crl, " must contain only the revocation list of this authority"));
+  }
+  std::erase_if(*issued, [&](const Owned<X509>& each) {
+    return CommonNameOf(each.get()) != name;
+  });
+  if (issued->empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "this authority has issued no certificate for \"", Escape(name), "\""));
+  }
+  return Records{*std::move(signer), *std::move(issued),
+                 std::move(lists->front())};
 }
 
 bool IsName(const std::string& name) {
@@ -296,31 +349,32 @@ absl::Status Authority::Issue(const std::string& name, CertificateRole role,
   return noted.ok() ? Save(made, FilesOf(name)) : noted;
 }
 
-absl::Status Authority::Revoke(const std::string& name) const {
-  const CertificateFiles files = FilesOf("ca");
-  const absl::StatusOr<Signer> authority = LoadAuthority(files);
+absl::StatusOr<std::vector<Authority::Issued>> Authority::List(
+    const std::string& name) const {
+  const absl::StatusOr<Records> records = ReadRecords(*this, name);
+  if (!records.ok()) return records.status();
+  std::vector<Issued> issued;
+  for (const Owned<X509>& each : records->certificates) {
+    issued.push_back(
+        {.serial = SerialOf(each.get()),
+         .from = ToTime(X509_get0_notBefore(each.get())) + kClockMargin,
+         .end = ToTime(X509_get0_notAfter(each.get())),
+         .is_revoked = IsListed(each.get(), records->list.get())});
+  }
+  return issued;
+}
+
+absl::Status Authority::Revoke(const std::string& name,
+                               const std::vector<std::string>& serials) const {
   const auto lock = LockDirectory(directory_);
-  auto issued = ReadCertificates(FilesOf("issued").cert);
-  const auto lists = ReadRevocations(files.crl);
-  for (const absl::Status& status :
-       {authority.status(), lock.status(), issued.status(), lists.status()}) {
-    if (!status.ok()) return status;
+  const absl::StatusOr<Records> records = ReadRecords(*this, name);
+  if (!records.ok()) return records.status();
+  if (!lock.ok()) return lock.status();
+  for (const Owned<X509>& each : records->certificates) {
+    if (serials.empty() || absl::c_linear_search(serials, SerialOf(each.get())))
+      AddToList(each.get(), records->list.get());
   }
-  if (lists->size() > 1) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        files.crl, " must contain only the revocation list of this authority"));
-  }
-  std::erase_if(*issued, [&](const Owned<X509>& each) {
-    return CommonNameOf(each.get()) != name;
-  });
-  if (issued->empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "this authority has issued no certificate for \"", Escape(name), "\""));
-  }
-  for (const Owned<X509>& each : *issued) {
-    AddToList(each.get(), lists->front().get());
-  }
-  return SignAndSave(lists->front().get(), *authority, files.crl);
+  return SignAndSave(records->list.get(), records->signer, FilesOf("ca").crl);
 }
 
 }  // namespace cachalot::tools

@@ -26,6 +26,13 @@ class Authority {
     absl::Time from = absl::Now();
   };
 
+  struct Issued {
+    std::string serial;  // hexadecimal, as `openssl x509 -serial` prints it
+    absl::Time from;     // Validity::from
+    absl::Time end;
+    bool is_revoked = false;
+  };
+
   explicit Authority(std::string directory)
       : directory_(std::move(directory)) {}
 
@@ -37,8 +44,12 @@ class Authority {
   absl::Status Issue(const std::string& name, CertificateRole role,
                      const Validity& validity,
                      const std::vector<std::string>& hosts = {}) const;
-  // Lists all that were issued for `name` so far.
-  absl::Status Revoke(const std::string& name) const;
+  // The certificates of `name`, the oldest first; at least one.
+  absl::StatusOr<std::vector<Issued>> List(const std::string& name) const;
+  // Revokes the certificates of `name` that have these Issued::serial, or all
+  // of them if `serials` is empty.
+  absl::Status Revoke(const std::string& name,
+                      const std::vector<std::string>& serials = {}) const;
 
   CertificateFiles FilesOf(const std::string& name) const;
 

@@ -19,6 +19,7 @@
 #include "io/secure/openssl_check.h"
 #include "tools/base/output.h"
 #include "tools/cli/client/ask.h"
+#include "tools/cli/commands/revoke_certificates.h"
 #include "tools/secure/authority.h"
 #include "tools/secure/key_file.h"
 
@@ -31,9 +32,8 @@ ExitCode Print(const absl::StatusOr<std::string>& text) {
                           absl::InvalidArgumentError(text.status().message()));
 }
 
-absl::StatusOr<std::string> Make(const CertArguments& arguments) {
+absl::Status CheckArguments(const CertArguments& arguments) {
   if (absl::Status usable = CheckOpenSsl(); !usable.ok()) return usable;
-  const Authority authority(arguments.directory);
   const bool is_authority = arguments.what == "ca";
   if (is_authority != arguments.names.empty()) {
     return absl::InvalidArgumentError(
@@ -43,6 +43,19 @@ absl::StatusOr<std::string> Make(const CertArguments& arguments) {
   if (!arguments.hosts.empty() && arguments.what != "node") {
     return absl::InvalidArgumentError("--san applies only to `cert node`");
   }
+  if ((arguments.all || !arguments.serials.empty()) &&
+      arguments.what != "revoke") {
+    return absl::InvalidArgumentError(
+        "--serial and --all apply only to `cert revoke`");
+  }
+  if (!arguments.serials.empty() && arguments.names.size() > 1)
+    return absl::InvalidArgumentError("--serial applies to one name");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> Make(const CertArguments& arguments) {
+  const Authority authority(arguments.directory);
+  const bool is_authority = arguments.what == "ca";
   Authority::Validity validity;
   if (is_authority) validity.length *= 10;
   if (arguments.days > 0) validity.length = arguments.days * absl::Hours(24);
@@ -56,12 +69,6 @@ absl::StatusOr<std::string> Make(const CertArguments& arguments) {
   }
   for (const std::string& name : arguments.names) {
     const CertificateFiles files = authority.FilesOf(name);
-    if (arguments.what == "revoke") {
-      status.Update(authority.Revoke(name));
-      absl::StrAppend(&said, "revoked ", name, "; copy ", files.crl,
-                      " to the --crl of all agents\n");
-      continue;
-    }
     status.Update(authority.Issue(name,
                                   arguments.what == "node"
                                       ? CertificateRole::kMember
@@ -119,6 +126,9 @@ ExitCode EditKeys(const KeyArguments& arguments) {
 }
 
 ExitCode MakeCertificates(const CertArguments& arguments) {
+  if (const absl::Status valid = CheckArguments(arguments); !valid.ok())
+    return Print(valid);
+  if (arguments.what == "revoke") return RevokeCertificates(arguments);
   return Print(Make(arguments));
 }
 

@@ -24,7 +24,9 @@ struct CertArguments {
   std::vector<std::string> names;
   std::vector<std::string> hosts;  // --san
   std::string directory = ".";
-  int days = 0;  // 0: ten years for an authority, else one
+  int days = 0;                      // 0: ten years for an authority, else one
+  std::vector<std::string> serials;  // revoke: only these, as typed
+  bool all = false;                  // revoke: every certificate of each name
 };
 ExitCode MakeCertificates(const CertArguments& arguments);
 
