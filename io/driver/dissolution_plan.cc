@@ -1,7 +1,5 @@
 #include "io/driver/dissolution_plan.h"
 
-#include <algorithm>
-#include <cstddef>
 #include <utility>
 #include <vector>
 
@@ -10,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "io/os/escape.h"
+#include "io/telemetry/loss_text.h"
 
 namespace cachalot {
 namespace {
@@ -20,19 +18,6 @@ using OtherCluster = std::pair<ClusterId, Address>;
 void AppendOtherCluster(std::string* text, const OtherCluster& other) {
   absl::StrAppend(text, other.first.ToShortString(), " at ",
                   other.second.ToString());
-}
-
-// "7 (a, b, c, d, e, ...)". A reply has a limited size.
-std::string CountWithExamples(const std::vector<std::string>& names) {
-  constexpr size_t kExamples = 5;
-  constexpr size_t kExampleBytes = 40;
-  std::string text = absl::StrCat(names.size());
-  for (size_t i = 0; i < std::min(names.size(), kExamples); ++i)
-    absl::StrAppend(&text, i == 0 ? " (" : ", ",
-                    Escape(names[i].substr(0, kExampleBytes)),
-                    names[i].size() > kExampleBytes ? "..." : "");
-  if (!names.empty()) text += names.size() > kExamples ? ", ...)" : ")";
-  return text;
 }
 
 std::string DescribeWhoLeaves(const Node& node) {
@@ -55,13 +40,10 @@ std::string DescribeWhoLeaves(const Node& node) {
 std::string DescribeLostValues(const Node& node) {
   if (node.consensus().last_index() == LogIndex())
     return "Its stored values are lost too; ask a voter to see them.";
-  std::vector<std::string> keys;
-  for (KeptValue& kept : node.CollectValues())
-    keys.push_back(std::move(kept.first));
-  return absl::StrCat(
-      "Stored values that go out of service: ", CountWithExamples(keys),
-      node.options().keeps_log ? ". They stay in a file of orphaned values."
-                               : ". This member keeps no copy of them.");
+  return absl::StrCat(DescribeValuesOutOfService(node.CollectValues()),
+                      node.options().keeps_log
+                          ? " They stay in a file of orphaned values."
+                          : " This member keeps no copy of them.");
 }
 
 }  // namespace

@@ -5,10 +5,8 @@
 #include <sys/types.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <cstddef>
 #include <cstdio>
-#include <filesystem>
 #include <utility>
 
 #include "absl/numeric/int128.h"
@@ -20,6 +18,7 @@
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
+#include "tools/cli/client/named_agent.h"
 #include "tools/json/json_writer.h"
 #include "tools/json/lock_json.h"
 
@@ -64,18 +63,6 @@ std::string RefusalInWords(absl::string_view doing, const Answer& answer) {
     absl::StrAppend(&words, ": held by ", HolderInWords(*answer.holder));
   }
   return words;
-}
-
-// The agent that an order to end is for: the first of the list. As in the
-// container image, a second socket stands in for one that this user could not
-// have created.
-size_t FindNamedAgent(const Agents& agents) {
-  if (agents.size() == 1 || agents.IsRemote(0) || agents.IsRemote(1)) return 0;
-  const std::filesystem::path socket = agents.name(0);
-  const bool is_barred = access(socket.c_str(), F_OK) != 0 &&
-                         access(socket.parent_path().c_str(), W_OK) != 0 &&
-                         (errno == EACCES || errno == EROFS);
-  return is_barred ? 1 : 0;
 }
 
 // Errors: Unavailable (the request was not sent, or only reads), Unknown (no
