@@ -310,6 +310,14 @@ Answer LockService::StopUnlessNeeded(bool is_needed) {
           "it cannot reach a quorum, and its log may be needed when the other "
           "voters return";
     }
+    Backup backup;
+    if (!driver_->options().keeps_log &&
+        driver_->MakeBackup(/*with_values=*/true, backup).outcome ==
+            Outcome::kOk &&
+        !backup.values.empty()) {
+      absl::StrAppend(&why, "; stored values at stake: ", backup.values.size(),
+                      ", which `cachalot snapshot save` keeps");
+    }
     return Refused(Outcome::kRefused, std::move(why));
   }
   Answer answer = {.outcome = Outcome::kOk};

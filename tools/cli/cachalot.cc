@@ -26,6 +26,7 @@
 #include "tools/cli/commands/client_commands.h"
 #include "tools/cli/commands/dissolve_command.h"
 #include "tools/cli/commands/inspect_commands.h"
+#include "tools/cli/commands/leave_command.h"
 #include "tools/cli/commands/lock_commands.h"
 #include "tools/cli/help.h"
 #include "tools/cli/job_flags.h"
@@ -421,13 +422,24 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
 
   CLI::App& leave = AddClientCommand(
       app, line.client, "leave",
-      "Make the agent release its locks, leave the cluster and exit",
-      "cachalot leave --port 7947");
+      "Make the agent release its locks, leave the cluster and exit\n\nThe "
+      "cluster ends with its last member. If it has stored values, the command "
+      "first prints what would be lost, and at a terminal waits 10s for "
+      "Ctrl+C.",
+      "cachalot leave --dry-run\n"
+      "  cachalot leave --port 7947");
   leave.add_flag("--force", admin.force,
                  "leave even if no other member takes its vote, which can lose "
                  "the quorum");
-  leave.callback(
-      [&line] { line.exit_code = Leave(line.client, line.admin.force); });
+  CLI::Option* const dry_run = leave.add_flag(
+      "--dry-run", admin.dry_run,
+      "only print what would be lost if the cluster ends with this member");
+  leave
+      .add_flag("--yes", admin.yes,
+                "confirm the end of a cluster with stored values, and do not "
+                "wait")
+      ->excludes(dry_run);
+  leave.callback([&line] { line.exit_code = Leave(line.client, line.admin); });
 
   CLI::App& transfer = AddClientCommand(
       app, line.client, "transfer-leader",

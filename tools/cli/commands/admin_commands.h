@@ -12,10 +12,11 @@ namespace cachalot::tools {
 // become of it, in words or as one line of JSON, and what went wrong on stderr.
 
 struct AdminArguments {
-  std::string member;  // a name or an id
-  bool force = false;  // stop, leave: even if the quorum is lost
-  bool yes = false;    // recover, end-quarantine, upgrade finalize: does it
-  std::string token;   // raise-tokens, as typed
+  std::string member;    // a name or an id
+  bool force = false;    // stop, leave: even if the quorum is lost
+  bool yes = false;      // recover, end-quarantine, upgrade finalize: does it
+  bool dry_run = false;  // leave: only says what would be lost
+  std::string token;     // raise-tokens, as typed
   std::string what = "status";  // upgrade
 };
 

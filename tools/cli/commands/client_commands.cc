@@ -36,9 +36,6 @@ namespace cachalot::tools {
 
 namespace {
 
-// An agent that has left ends after its last lines and its last save.
-constexpr absl::Duration EndPatience() { return absl::Seconds(3); }
-
 // "2 undecodable, 1 for another node".
 std::string DroppedInWords(const AgentStatus& status) {
   std::vector<std::string> parts;
@@ -269,22 +266,6 @@ ExitCode ShowStatus(const ClientOptions& options) {
     table.Add({"problem", Escape(problem)});
   }
   return Finish(WriteOutput(table.ToString()));
-}
-
-ExitCode Leave(const ClientOptions& options, bool is_forced) {
-  const Asked asked =
-      AskOrRefuse(options, LeaveRequest{is_forced}, "cannot leave");
-  if (!asked.reply.has_value()) return asked.exit_code;
-  // An embedding program may have other things to do.
-  static_cast<void>(HasEnded(asked, EndPatience()));
-  const Answer& answer = asked.reply->answer;
-  if (options.json) {
-    Json body = {{"outcome", OutcomeName(Outcome::kOk)}};
-    if (!answer.text.empty()) body["voters"] = answer.members.size();
-    return Finish(WriteJson(body));
-  }
-  return Finish(WriteOutput(absl::StrCat("left\n", Escape(answer.text),
-                                         answer.text.empty() ? "" : "\n")));
 }
 
 }  // namespace cachalot::tools

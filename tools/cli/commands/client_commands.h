@@ -8,9 +8,9 @@
 
 namespace cachalot::tools {
 
-// The commands that ask a running agent about the cluster, or to leave it. Each
-// prints its answer on stdout, in words or as one line of JSON, and what went
-// wrong on stderr.
+// The commands that ask a running agent about the cluster. Each prints its
+// answer on stdout, in words or as one line of JSON, and what went wrong on
+// stderr.
 
 struct ListArguments {
   std::string prefix;
@@ -26,7 +26,6 @@ ExitCode ListLocks(const ClientOptions& options,
 ExitCode ListMembers(const ClientOptions& options,
                      const ListArguments& arguments);
 ExitCode ShowStatus(const ClientOptions& options);
-ExitCode Leave(const ClientOptions& options, bool is_forced);
 
 }  // namespace cachalot::tools
 

@@ -86,20 +86,18 @@ absl::StatusOr<KeptValues> ReadStayingValues(LocalClient& client,
   return values;
 }
 
+// `age`, if given, receives how old the values may be.
 absl::StatusOr<Backup> Download(LocalClient& client,
                                 const ClientOptions& options,
-                                const AgentStatus& agent, bool with_values) {
+                                const AgentStatus& agent, bool with_values,
+                                std::string* age = nullptr) {
   std::string file;
   for (bool more = true; more && file.size() <= kBackupBytesMax;) {
     const absl::StatusOr<LocalReply> part = RequireOk(client.Call(
         BackupRequest{static_cast<uint32_t>(file.size()), with_values},
         options.timeout));
     if (!part.ok()) return part.status();
-    if (!part->answer.text.empty()) {
-      Complain(absl::StrCat(
-          "no leader answers, so the backup has this agent's own values: ",
-          part->answer.text));
-    }
+    if (age != nullptr) *age += part->answer.text;
     file += part->backup;
     more = part->answer.more;
   }
@@ -161,8 +159,14 @@ absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
   if (!is_old && absl::IsUnavailable(values.status())) {
     client = connect();  // replies may still arrive on the first connection
     if (!client.ok()) return absl::UnavailableError(client.status().message());
+    std::string age;
     absl::StatusOr<Backup> own =
-        Download(**client, options, agent, /*with_values=*/true);
+        Download(**client, options, agent, /*with_values=*/true, &age);
+    if (!age.empty()) {
+      Complain(absl::StrCat(
+          "no leader answers, so the backup has this agent's own values: ",
+          age));
+    }
     if (own.ok()) return TakenBackup{*std::move(own)};
     values = own.status();
   }
@@ -186,6 +190,18 @@ absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
   backup->values = *std::move(values);
   backup->memory.votes = position;
   return TakenBackup{.backup = *std::move(backup), .is_current = true};
+}
+
+absl::StatusOr<KeptValues> ReadOwnValues(LocalClient& client,
+                                         const ClientOptions& options,
+                                         const AgentStatus& agent) {
+  // An older agent would close the connection without a reason.
+  if (agent.token_bound.IsNone())
+    return absl::UnavailableError("the agent runs a release before 0.10.0");
+  absl::StatusOr<Backup> own =
+      Download(client, options, agent, /*with_values=*/true);
+  if (!own.ok()) return own.status();
+  return std::move(own->values);
 }
 
 }  // namespace cachalot::tools

@@ -20,6 +20,12 @@ absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
                                        const AgentStatus& agent,
                                        bool with_values);
 
+// The values in the agent's own copy of the log. InvalidArgument if the caller
+// may not read them all.
+absl::StatusOr<KeptValues> ReadOwnValues(LocalClient& client,
+                                         const ClientOptions& options,
+                                         const AgentStatus& agent);
+
 }  // namespace cachalot::tools
 
 #endif  // TOOLS_CLI_COMMANDS_READ_BACKUP_H_
