@@ -274,6 +274,7 @@ sh_test(
     ],
 ) for name in [
     "backups_test",
+    "destructive_commands_test",
     "full_disk_test",
     "recovery_test",
     "stored_values_test",
