@@ -150,10 +150,12 @@ struct DissolveRequest {
   std::string into;           // a prefix of the id of the cluster that remains
   bool is_confirmed = false;  // otherwise the answer only has the plan
 };
+struct InitRequest {};
 // A request that the agent's driver answers without the Custodian.
 using DriverRequest =
     std::variant<StatusRequest, BackupRequest, LeaveRequest, StopRequest,
-                 TransferByName, KickByName, RecoverRequest, DissolveRequest>;
+                 TransferByName, KickByName, RecoverRequest, DissolveRequest,
+                 InitRequest>;
 
 using RequestBody =
     std::variant<AcquireLock, CancelAcquire, GrantRequest, PassLock, RenewBatch,

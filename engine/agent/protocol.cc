@@ -129,6 +129,8 @@ RequestBody TakeBody(LocalRequest& request) {
       return RecoverRequest{request.is_forced};
     case kDissolve:
       return DissolveRequest{std::move(request.member), request.is_forced};
+    case kInit:
+      return InitRequest();
     case kStatus:
       break;
   }
@@ -329,6 +331,7 @@ struct FieldWriter {
     out.is_forced = what.is_confirmed;
     return kDissolve;
   }
+  LocalOperation Write(InitRequest& /*what*/) { return kInit; }
 
   LocalRequest& out;
 };

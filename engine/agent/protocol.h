@@ -71,6 +71,8 @@ enum class LocalOperation : uint8_t {
   // EngineDriver::Dissolve(), with `member` and `is_forced`. Needs an agent
   // whose status counts other clusters.
   kDissolve,
+  // EngineDriver::Init(). Needs an agent whose status has an awaited order.
+  kInit,
 };
 
 // Greeting::version of this release. Earlier releases send no greeting.

@@ -509,6 +509,16 @@ absl::StatusOr<AgentStatus> AsyncCoordinator::GetStatus() {
                                    [this] { return service()->Status(); });
 }
 
+absl::Status AsyncCoordinator::Init() {
+  const absl::StatusOr<Answer> answer = ReadOnThread<Answer>(
+      service(), [this] { return service()->driver().Init(); });
+  if (!answer.ok()) return answer.status();
+  // The order stands while founders are missing.
+  return answer->outcome == Outcome::kRefused
+             ? absl::FailedPreconditionError(answer->text)
+             : absl::OkStatus();
+}
+
 const Address& AsyncCoordinator::address() const {
   return service()->address();
 }

@@ -257,6 +257,14 @@ class AsyncCoordinator {
   // (closed).
   absl::StatusOr<AgentStatus> GetStatus();
 
+  // Allows the first bootstrap of founders with CoordinatorOptions::await_init,
+  // as `cachalot init` does. One founder is enough. It does not wait for the
+  // cluster, and does nothing if that exists. Call it on an operator's word,
+  // and not at every start, or a missing volume again looks like a first start.
+  // Errors: FailedPrecondition (no founder; an earlier cluster is known; a
+  // client of an agent; closed).
+  absl::Status Init();
+
   // Reads `key_file`, `certificates` and `access_file` of CoordinatorOptions
   // again. A member with a thread of its own does so by itself, within three
   // seconds of a change. Streams that are open go on, unless their keys or

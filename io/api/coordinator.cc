@@ -17,6 +17,7 @@
 #include "io/service/exit_watch.h"
 #include "io/service/lock_service.h"
 #include "io/service/seed_watch.h"
+#include "io/telemetry/order_text.h"
 #include "io/telemetry/survival_text.h"
 
 namespace cachalot {
@@ -125,9 +126,12 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
   if (status.ok() && status->outage.kind == Outage::Kind::kMajorityLost) {
     return absl::DeadlineExceededError(DescribeOutage(status->outage));
   }
+  if (status.ok() && IsBlockedByOrder(*status))
+    return absl::DeadlineExceededError(status->awaited_order.text);
   if (status.ok() && status->quarantine > absl::ZeroDuration()) {
     return absl::DeadlineExceededError(absl::StrCat(
-        "the cluster is in quarantine for another ",
+        "the cluster is in quarantine for ",
+        status->awaits_values ? "at least " : "", "another ",
         absl::FormatDuration(absl::Ceil(status->quarantine, absl::Seconds(1))),
         ", because holders of a former cluster may still use their locks; "
         "keep this process running, since a restart can begin it again"));

@@ -185,6 +185,9 @@ struct CoordinatorOptions {
   // While requests follow each other closely, the member's thread polls for the
   // next one instead of sleeping (tools/docs/performance.md).
   bool busy_poll = false;
+  // A founder with a blank `data_dir` bootstraps no cluster before Init() or
+  // `cachalot init`, because its volume may just be missing. Needs `data_dir`.
+  bool await_init = false;
 };
 
 struct LockOptions {

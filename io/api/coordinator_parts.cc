@@ -68,7 +68,8 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
       // A name that is read from a file or a metadata service may end a line.
       .zone = std::string(absl::StripAsciiWhitespace(options.zone)),
       .leader_zone =
-          std::string(absl::StripAsciiWhitespace(options.leader_zone))};
+          std::string(absl::StripAsciiWhitespace(options.leader_zone)),
+      .await_init = options.await_init};
   // A founder without a memory quarantines for its own session_ttl only.
   if (!driver.node.memory.has_value()) {
     driver.node.lease.promise_max = absl::ZeroDuration();

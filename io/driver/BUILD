@@ -6,6 +6,7 @@ room(
         "//engine/base",
         "//engine/node",
         "//engine/types",
+        "//engine/wire",
         "//io/disk",
         "//io/net",
         "//io/os",

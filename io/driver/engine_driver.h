@@ -95,6 +95,14 @@ class EngineDriver {
     return {.outcome = Outcome::kRefused,
             .text = "only a member can dissolve its cluster"};
   }
+  // Gives InitOrdered if the node awaits it, and says how far the first
+  // bootstrap is. kOk: the cluster exists or is being bootstrapped, with
+  // Answer::more until it is ready. kUnavailable: founders are missing.
+  // kRefused: this member is no founder, or knows of an earlier cluster.
+  virtual Answer Init() {
+    return {.outcome = Outcome::kRefused,
+            .text = "only a member can initialize a cluster"};
+  }
   // Node::FindLeaveObstacle().
   virtual std::string FindLeaveObstacle() const = 0;
   // A backup from this member's own state. Without `with_values` it is quick.

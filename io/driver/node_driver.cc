@@ -9,28 +9,13 @@
 #include "absl/time/clock.h"
 #include "engine/base/version.h"
 #include "io/driver/dissolution_plan.h"
-#include "io/os/escape.h"
+#include "io/driver/first_start.h"
 #include "io/telemetry/diagnosis_text.h"
+#include "io/telemetry/order_text.h"
 #include "io/telemetry/survival_text.h"
 
 namespace cachalot {
 namespace {
-
-// Of a node that may bootstrap a cluster with others; empty if none is missing.
-std::string DescribeMissingFounders(const Node& node) {
-  if (!node.identity().cluster.IsNone() || node.memory().remembers_cluster())
-    return "";
-  // The founders that the node announces, not those of its options: after
-  // `cachalot recover` it bootstraps alone and announces none.
-  std::vector<std::string> missing = node.membership().IntroduceSelf().founders;
-  for (const MemberInfo& member : node.Members()) {
-    if (member.state == MemberState::kAlive) std::erase(missing, member.name);
-  }
-  if (missing.empty()) return "";
-  return absl::StrCat(
-      "no cluster is bootstrapped until all founders have met; missing: ",
-      Escape(absl::StrJoin(missing, ", ")));
-}
 
 // Empty unless an earlier process has left a declaration of loss unfinished.
 std::string DescribeUnfinishedRecovery(const Node& node) {
@@ -66,6 +51,19 @@ std::string DescribeLoss(const Node& node, const VoterNames& names) {
     return absl::StrCat("This member knows no leader of its cluster ",
                         own.ToShortString(), ", and does not know its voters.");
   }
+  const AwaitedOrder awaited = node.FindAwaitedOrder();
+  if (awaited.kind == AwaitedOrder::Kind::kSource) {
+    return absl::StrCat(
+        "The founders have different values to restore",
+        awaited.latest.empty()
+            ? ""
+            : absl::StrCat("; those of ", awaited.latest, " are the latest"),
+        ". This member's values would be used, and the others orphaned.");
+  }
+  if (awaited.evidence == AwaitedOrder::Evidence::kPeer) {
+    return absl::StrCat("This member has only heard of cluster ",
+                        awaited.cluster.ToShortString(), ".");
+  }
   return absl::StrCat(
       "This member is looking for cluster ",
       node.memory().cluster.ToShortString(),
@@ -97,6 +95,18 @@ std::string DescribeAge(const Node& node, std::optional<absl::Time> saved_at) {
 
 std::string DescribeKeptValues(const Node& node,
                                std::optional<absl::Time> saved_at) {
+  if (const AwaitedOrder awaited = node.FindAwaitedOrder();
+      !HasValues(node) && awaited.evidence == AwaitedOrder::Evidence::kPeer) {
+    return absl::StrCat(
+        "WARNING: this member has no log, so the new cluster has NO VALUES and "
+        "no history of scheduled jobs. Prefer a survivor of cluster ",
+        awaited.cluster.ToShortString(),
+        awaited.address.IsNone()
+            ? ""
+            : absl::StrCat(", which the peer at ", awaited.address.ToString(),
+                           " has reported"),
+        ", or restore a backup.");
+  }
   if (!HasValues(node)) {
     return "This member has no copy of the log, so it keeps no values: prefer "
            "a survivor that has one, or restore a backup.";
@@ -105,8 +115,20 @@ std::string DescribeKeptValues(const Node& node,
                       DescribeAge(node, saved_at), ".");
 }
 
-Answer CannotRecover(const char* why) {
-  return {.outcome = Outcome::kRefused, .text = why};
+Answer CannotRecover(std::string why) {
+  return {.outcome = Outcome::kRefused, .text = std::move(why)};
+}
+
+// For Recovery::kNothingLost.
+std::string AdviseBlankMember(const Node& node) {
+  const OrderStatus awaited = DescribeAwaitedOrder(node.FindAwaitedOrder());
+  if (!awaited.text.empty()) return awaited.text;
+  if (node.membership().IntroduceSelf().knows_predecessor)
+    return "run `cachalot recover` at a survivor of the one that it has heard "
+           "of";
+  return node.options().founders.empty()
+             ? "join one, or create one with --bootstrap"
+             : "start all founders";
 }
 
 }  // namespace
@@ -133,6 +155,10 @@ AgentStatus NodeDriver::Status() {
   const Node& node = this->node();
   const TransportStats& transport = transport_stats();
   const Diagnosis diagnosis = node.Diagnose();
+  const AwaitedOrder awaited = node.FindAwaitedOrder();
+  // No number of restarts ends a durable cluster.
+  const bool awaits_restarts =
+      node.identity().cluster.IsNone() && !node.options().keeps_log;
   AgentStatus status = {
       .id = node.id(),
       .name = node.options().name,
@@ -148,9 +174,8 @@ AgentStatus NodeDriver::Status() {
                                 ? node.memory().cluster
                                 : ClusterId(),
                  .has_left = node.memory().has_left,
-                 .awaited_voters = node.identity().cluster.IsNone()
-                                       ? node.FindLoss().missing
-                                       : 0},
+                 .awaited_voters =
+                     awaits_restarts ? node.FindLoss().missing : 0},
       .seeds = node.options().seeds,
       .session_ttl_max = node.FindSessionTtlMax(),
       .survival = voter_names_.Complete(node.FindSurvival(DiskProblem().ok())),
@@ -201,12 +226,20 @@ AgentStatus NodeDriver::Status() {
       .other_clusters =
           static_cast<uint32_t>(node.ListDissolutionTargets().size()),
       .duplicates = static_cast<uint32_t>(diagnosis.duplicates.size()),
+      .awaited_order = DescribeAwaitedOrder(awaited),
   };
   // Over as soon as there is a session.
   if (!node.client().has_session()) {
     status.quarantine =
         std::max(absl::ZeroDuration(),
                  node.client().quarantine_end() - ReadClock().fast);
+    status.awaits_values = node.options().keeps_log &&
+                           node.table().restore().closed_until != ClusterTime();
+  }
+  // The other cluster has a report of its own.
+  if (awaited.kind != AwaitedOrder::Kind::kNone &&
+      awaited.kind != AwaitedOrder::Kind::kDissolution) {
+    status.problems.push_back(status.awaited_order.text);
   }
   for (const auto& [cluster, contact] : node.other_clusters()) {
     if (node.leader().IsNone()) break;  // this cluster grants nothing
@@ -266,7 +299,12 @@ void NodeDriver::AddOutage(Answer& answer) const {
   const absl::Status disk = DiskProblem();
   if (!disk.ok()) add(disk.message());
   const Outage outage = voter_names_.Complete(node().FindOutage());
-  if (outage.kind == Outage::Kind::kMajorityLost) add(DescribeOutage(outage));
+  if (outage.kind == Outage::Kind::kMajorityLost) {
+    add(DescribeOutage(outage));
+  } else if (node().leader().IsNone() || !node().client().has_session()) {
+    const OrderStatus awaited = DescribeAwaitedOrder(node().FindAwaitedOrder());
+    if (!awaited.text.empty()) add(awaited.text);
+  }
   // There has to be room first: to try again at once is of no use.
   if (answer.outcome == Outcome::kUnavailable &&
       absl::IsResourceExhausted(disk)) {
@@ -287,9 +325,8 @@ Answer NodeDriver::Recover(bool is_confirmed) {
           "a quorum may still answer: retry when `cachalot status` reports "
           "that the quorum is lost, or ask a survivor that reports it");
     case Recovery::kNothingLost:
-      return CannotRecover(
-          "this member has never been in a cluster: join one, or create one "
-          "with --bootstrap");
+      return CannotRecover("this member has never been in a cluster: " +
+                           AdviseBlankMember(node));
     case Recovery::kFounding:
       return CannotRecover(
           "the founders, including this member, are already bootstrapping a "
@@ -340,6 +377,13 @@ Answer NodeDriver::Dissolve(absl::string_view into, bool is_confirmed) {
   Answer answer = {.outcome = Outcome::kOk,
                    .remaining = DissolutionOrdered::Timeout()};
   answer.text = plan->text;
+  return answer;
+}
+
+Answer NodeDriver::Init() {
+  Answer answer = AnswerInit(node());
+  if (node().FindAwaitedOrder().kind == AwaitedOrder::Kind::kInit)
+    Learn(InitOrdered{});
   return answer;
 }
 

@@ -26,6 +26,7 @@ class NodeDriver : public EngineDriver {
   void AddOutage(Answer& answer) const override;
   Answer Recover(bool is_confirmed) override;
   Answer Dissolve(absl::string_view into, bool is_confirmed) override;
+  Answer Init() override;
   std::string FindLeaveObstacle() const override {
     return node().FindLeaveObstacle();
   }

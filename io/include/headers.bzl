@@ -44,6 +44,7 @@ ENGINE_HEADERS = [
     "//engine/jobs:cron_schedule.h",
     "//engine/types:action.h",
     "//engine/types:address.h",
+    "//engine/types:awaited_order.h",
     "//engine/types:backup.h",
     "//engine/types:cluster_time.h",
     "//engine/types:demand.h",

@@ -303,6 +303,7 @@ void LocalServer::Connection::Administer(ClientRequest&& request) {
           [&](const KickByName& what) {
             KickMember(*service(), what.member, std::move(done));
           },
+          [&](InitRequest) { done(driver.Init()); },
           [&](RecoverRequest what) { done(driver.Recover(what.is_confirmed)); },
           [&](const DissolveRequest& what) {
             done(driver.Dissolve(what.into, what.is_confirmed));

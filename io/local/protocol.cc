@@ -13,6 +13,7 @@
 #include "engine/wire/reader.h"
 #include "flatbuffers/flatbuffers.h"
 #include "io/local/local_generated.h"
+#include "io/telemetry/order_text.h"
 #include "io/telemetry/survival_text.h"
 
 namespace cachalot {
@@ -165,8 +166,8 @@ LocalOperation ToOperation(Reader& reader, local::wire::Operation operation) {
   using Wire = local::wire::Operation;
   if (operation == Wire::AcquireWithTerms) return LocalOperation::kAcquire;
   if (operation == Wire::HandOver) return LocalOperation::kRelease;
-  return ToEnum(reader, static_cast<uint8_t>(operation),
-                LocalOperation::kDissolve, "operation");
+  return ToEnum(reader, static_cast<uint8_t>(operation), LocalOperation::kInit,
+                "operation");
 }
 
 LeaseRequest ToLeaseRequest(Reader& reader,
@@ -376,7 +377,14 @@ AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
       .orphaned_values = reader.Texts(status.orphaned_values(), kProblemsMax,
                                       kTextBytesMax, "orphaned_values"),
       .other_clusters = status.other_clusters(),
-      .duplicates = status.duplicates()};
+      .duplicates = status.duplicates(),
+      .awaited_order = {reader.Text(status.awaited_order(), kTextBytesMax,
+                                    "awaited_order"),
+                        reader.Text(status.awaited_command(), kTextBytesMax,
+                                    "awaited_command"),
+                        reader.Text(status.awaited_text(), kTextBytesMax,
+                                    "awaited_text")},
+      .awaits_values = status.awaits_values()};
 }
 
 // Null if `bytes` are no message of ours.
@@ -534,15 +542,19 @@ absl::StatusOr<Message> DecodeAs(absl::string_view bytes) {
 }  // namespace
 
 Greeting GreetingOf(const AgentStatus& status) {
-  const bool has_lost_quorum =
-      status.outage.kind == Outage::Kind::kMajorityLost;
+  std::string outage;
+  if (status.outage.kind == Outage::Kind::kMajorityLost) {
+    outage = DescribeOutage(status.outage);
+  } else if (IsBlockedByOrder(status)) {
+    outage = status.awaited_order.text;
+  }
   return {.member = status.id,
           .member_name = status.name,
           .cluster = status.standing.joined ? status.cluster : ClusterId(),
           .cluster_name = status.cluster_name,
           .has_leader = status.standing.has_leader,
           .has_session = status.standing.has_session && !status.is_leaving,
-          .outage = has_lost_quorum ? DescribeOutage(status.outage) : ""};
+          .outage = std::move(outage)};
 }
 
 absl::StatusOr<LocalRequest> DecodeLocalRequest(absl::string_view bytes) {

@@ -261,12 +261,19 @@ Offset<local::wire::Outage> ToWire(Writer& writer, const Outage& outage) {
   const auto upgrade =
       status.release.empty() ? 0 : ToWire(writer, status.upgrade);
   const auto orphaned_values = writer.Texts(status.orphaned_values);
+  const auto awaited_order = writer.Text(status.awaited_order.kind);
+  const auto awaited_command = writer.Text(status.awaited_order.command);
+  const auto awaited_text = writer.Text(status.awaited_order.text);
   local::wire::StatusBuilder out(writer.builder());
   out.add_release(release);
   out.add_upgrade(upgrade);
   out.add_orphaned_values(orphaned_values);
   out.add_other_clusters(status.other_clusters);
   out.add_duplicates(status.duplicates);
+  out.add_awaited_order(awaited_order);
+  out.add_awaited_command(awaited_command);
+  out.add_awaited_text(awaited_text);
+  out.add_awaits_values(status.awaits_values);
   out.add_zone(zone);
   out.add_stalled_ns(absl::ToInt64Nanoseconds(status.stalled));
   out.add_election_timeout_ns(

@@ -40,6 +40,15 @@ struct MemoryStatus {
   uint64_t awaited_voters = 0;
 };
 
+// The order without which a member with a data directory does not continue.
+struct OrderStatus {
+  // "none", "init", "recovery", "source", "dissolution" or "end_of_restore".
+  // Empty: the agent runs a release before 0.13.0.
+  std::string kind;
+  std::string command;  // such as "cachalot init"; empty if none is awaited
+  std::string text;     // what was found and what to do; empty likewise
+};
+
 // Where one node stands, at one moment. For people and monitors.
 struct AgentStatus {
   NodeId id;
@@ -117,6 +126,10 @@ struct AgentStatus {
   std::vector<std::string> orphaned_values;
   uint32_t other_clusters = 0;  // Node::ListDissolutionTargets()
   uint32_t duplicates = 0;      // Diagnosis::duplicates
+  OrderStatus awaited_order;
+  // The cluster stays closed until a restore is complete, so `quarantine` is
+  // only a lower bound.
+  bool awaits_values = false;
 };
 
 // Whether locks can be taken through that node.

@@ -56,8 +56,7 @@ std::vector<std::string> DescribeDiagnosis(const Diagnosis& diagnosis,
         "this member does not join the unrelated cluster at ",
         diagnosis.newcomer.ToString(),
         ", because its data belongs to another: start that one's voters. If "
-        "they are gone, `cachalot recover` joins with this member's values, "
-        "and `cachalot dissolve` without them"));
+        "they are gone, run `cachalot dissolve` here"));
   }
   for (const Address& address : diagnosis.duplicates)
     problems.push_back(DescribeDuplicate(address));

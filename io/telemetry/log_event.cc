@@ -123,6 +123,9 @@ constexpr LogEventInfo kEvents[] = {
     {kDrainTimedOut, kWarning, "drain_timed_out", "keys"},
     {kLeadInterrupted, kWarning, "lead_interrupted", "key, reason"},
     {kLeadOverrun, kError, "lead_overrun", "key, token"},
+    {kOrderAwaited, kWarning, "order_awaited",
+     "order, command, cluster, address"},
+    {kOrderWaitEnded, kInfo, "order_wait_ended", ""},
 };
 
 }  // namespace

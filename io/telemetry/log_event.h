@@ -110,6 +110,8 @@ enum class LogEvent : uint8_t {
   kDrainTimedOut,
   kLeadInterrupted,
   kLeadOverrun,
+  kOrderAwaited,
+  kOrderWaitEnded,
 };
 
 struct LogEventInfo {

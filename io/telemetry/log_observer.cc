@@ -11,6 +11,7 @@
 #include "engine/types/member.h"
 #include "engine/types/request.h"
 #include "io/os/escape.h"
+#include "io/telemetry/order_text.h"
 #include "io/telemetry/survival_text.h"
 
 namespace cachalot {
@@ -99,15 +100,21 @@ absl::string_view InWords(LeadershipLost::Reason reason) {
   return "";
 }
 
-absl::string_view InWords(ClusterDissolved::Reason reason) {
+// Only an order ends a durable cluster.
+absl::string_view DescribeLossOfCluster(bool keeps_log) {
+  return keeps_log ? "an order at this member or at a founder has replaced it"
+                   : "too many of its voters have lost their logs for a quorum "
+                     "to return";
+}
+
+absl::string_view InWords(ClusterDissolved::Reason reason, bool keeps_log) {
   switch (reason) {
     case ClusterDissolved::Reason::kNobodyLeads:
       return "no leader was elected in time";
     case ClusterDissolved::Reason::kOtherHasLeader:
       return "the other cluster has a leader and this one has none";
     case ClusterDissolved::Reason::kVotersLost:
-      return "too many of its voters have lost their logs for a quorum to "
-             "return";
+      return DescribeLossOfCluster(keeps_log);
     case ClusterDissolved::Reason::kOrdered:
       return "an administrator declared its missing voters permanently lost";
     case ClusterDissolved::Reason::kRecovers:
@@ -194,20 +201,27 @@ void LogObserver::LookForCluster(FastInstant now) {
     const std::vector<std::string>& founders = node_->options().founders;
     std::string message = absl::StrCat("no cluster found for ",
                                        InWords(now - seeking_since_), ": ");
-    if (!met.empty()) {
+    const AwaitedOrder awaited = node_->FindAwaitedOrder();
+    if (awaited.evidence == AwaitedOrder::Evidence::kPeer) {
+      absl::StrAppend(&message, "no leader of cluster ",
+                      awaited.cluster.ToShortString(), " answers");
+    } else if (!met.empty()) {
       absl::StrAppend(&message, NamesOf(met), " have no cluster either");
     } else {
       absl::StrAppend(&message, "no answer from ",
                       seeds.empty() ? "any seed" : seeds);
     }
     const ClusterId remembered = node_->memory().cluster;
-    if (node_->memory().remembers_cluster()) {
+    if (awaited.kind != AwaitedOrder::Kind::kNone) {
+      absl::StrAppend(&message, "; see `cachalot status` before you run `",
+                      DescribeAwaitedOrder(awaited).command, "`");
+    } else if (node_->memory().remembers_cluster()) {
       absl::StrAppend(
           &message, "; this member belongs to cluster ",
           remembered.ToShortString(),
           " and will not bootstrap another: start that cluster's members");
       const size_t missing = node_->FindLoss().missing;
-      if (missing > 0) {
+      if (missing > 0 && !KeepsLog()) {
         absl::StrAppend(&message, " (the cluster is proven lost when ", missing,
                         " more of its voters are restarted)");
       }
@@ -249,6 +263,10 @@ void LogObserver::LookAtSurvival() {
                     {"voters", uint64_t{survival_told_->voters.size()}},
                     {"voters_alive", survival_told_->alive_count()}}};
   });
+}
+
+bool LogObserver::KeepsLog() const {
+  return node_ != nullptr && node_->options().keeps_log;
 }
 
 std::string LogObserver::NameOf(NodeId id) const {
@@ -509,18 +527,17 @@ void LogObserver::Tell(const ClusterDissolved& what) const {
   if (!what.other.IsNone()) {
     absl::StrAppend(&message, " for ", what.other.ToShortString());
   }
-  absl::StrAppend(&message, ": ", InWords(what.reason));
+  const std::string reason(InWords(what.reason, KeepsLog()));
+  absl::StrAppend(&message, ": ", reason);
   Write(LogEvent::kClusterDissolved, std::move(message),
         {{"cluster", what.cluster.ToString()},
          {"other_cluster", what.other.IsNone() ? "" : what.other.ToString()},
-         {"reason", std::string(InWords(what.reason))}});
+         {"reason", reason}});
 }
 
 void LogObserver::Tell(const SearchEnded& what) const {
-  const std::string reason = what.is_lost
-                                 ? "too many of its voters have lost their "
-                                   "logs for a quorum to return"
-                                 : "its last member has left it";
+  const std::string reason(what.is_lost ? DescribeLossOfCluster(KeepsLog())
+                                        : "its last member has left it");
   Write(LogEvent::kClusterEnded,
         absl::StrCat("no longer looking for cluster ",
                      what.cluster.ToShortString(),
@@ -528,6 +545,19 @@ void LogObserver::Tell(const SearchEnded& what) const {
                      "ended: ",
                      reason),
         {{"cluster", what.cluster.ToString()}, {"reason", reason}});
+}
+
+void LogObserver::Tell(const OrderAwaited& what) const {
+  const AwaitedOrder& order = what.order;
+  if (order.kind == AwaitedOrder::Kind::kNone)
+    return Write(LogEvent::kOrderWaitEnded, "the wait for an order is over",
+                 {});
+  const OrderStatus words = DescribeAwaitedOrder(order);
+  Write(LogEvent::kOrderAwaited, words.text,
+        {{"order", words.kind},
+         {"command", words.command},
+         {"cluster", order.cluster.IsNone() ? "" : order.cluster.ToString()},
+         {"address", order.address.IsNone() ? "" : order.address.ToString()}});
 }
 
 void LogObserver::Tell(const SplitFound& what) const {

@@ -42,6 +42,7 @@ class LogObserver : public Observer {
   void LookAtSurvival();
   void LookAtUpgrade();
   void LookForCluster(FastInstant now);
+  bool KeepsLog() const;
   std::string NameOf(NodeId id) const;
   // "n1, n2, n3", escaped.
   static std::string TextsOf(const std::vector<std::string>& texts);
@@ -74,7 +75,7 @@ class LogObserver : public Observer {
   void Tell(const ClusterJoined& what) const;
   void Tell(const ClusterDissolved& what) const;
   void Tell(const SearchEnded& what) const;
-  void Tell(const OrderAwaited& /*what*/) const {}
+  void Tell(const OrderAwaited& what) const;
   void Tell(const SplitFound& what) const;
   void Tell(const SplitOver& what) const;
   void Tell(const DuplicateFound& what) const;

@@ -124,6 +124,7 @@ const char* NameOperation(LocalOperation operation) {
     case kStop:
     case kRecover:
     case kDissolve:
+    case kInit:
     case kBackup:
       break;
   }

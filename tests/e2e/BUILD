@@ -276,6 +276,7 @@ sh_test(
     "backups_test",
     "destructive_commands_test",
     "full_disk_test",
+    "orders_test",
     "recovery_test",
     "stored_values_test",
 ]]

@@ -25,6 +25,7 @@
 #include "tools/cli/commands/admin_commands.h"
 #include "tools/cli/commands/client_commands.h"
 #include "tools/cli/commands/dissolve_command.h"
+#include "tools/cli/commands/init_command.h"
 #include "tools/cli/commands/inspect_commands.h"
 #include "tools/cli/commands/leave_command.h"
 #include "tools/cli/commands/lock_commands.h"
@@ -475,6 +476,16 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
                 "ends the cluster");
   stop.callback([&line] { line.exit_code = Stop(line.client, line.admin); });
 
+  AddClientCommand(
+      app, line.client, "init",
+      "Allow the first bootstrap of founders with --await-init\n\nRun it once, "
+      "at any founder. It waits for the cluster for up to --timeout, and does "
+      "nothing if the cluster exists. Do not run it at every boot: founders "
+      "whose volumes are missing would then bootstrap an empty cluster.",
+      "cachalot init\n"
+      "  cachalot init --timeout 5m")
+      .callback([&line] { line.exit_code = Init(line.client); });
+
   CLI::App& recover =
       AddClientCommand(app, line.client, "recover",
                        "Bootstrap a new cluster after the quorum is "
@@ -533,7 +544,7 @@ constexpr std::pair<const char*, const char*> kCommandGroups[] = {
     {"Acquire and release locks", "try lock renew release value verify"},
     {"Inspect", "locks members status why watch top monitor replay journal"},
     {"Operate a cluster",
-     "agent leave transfer-leader kick stop recover dissolve snapshot "
+     "agent init leave transfer-leader kick stop recover dissolve snapshot "
      "end-quarantine raise-tokens upgrade"},
     {"Security", "key cert access"}};
 

@@ -5,6 +5,7 @@
 #include "absl/time/time.h"
 #include "engine/types/address.h"
 #include "io/os/escape.h"
+#include "io/telemetry/order_text.h"
 #include "tools/base/words.h"
 
 namespace cachalot::tools {
@@ -33,6 +34,13 @@ std::string MemoryInWords(const AgentStatus& status) {
 }
 
 std::string WhatToDo(const AgentStatus& status) {
+  if (IsBlockedByOrder(status))
+    return status.standing.joined ? "" : WhereItLooks(status);
+  if (status.awaits_values) {
+    return absl::StrCat("wait for at least ", Words(status.quarantine),
+                        ": the cluster is new, and stays closed until it has "
+                        "all values of the earlier cluster");
+  }
   if (status.quarantine > absl::ZeroDuration()) {
     return absl::StrCat(
         "wait for ", Words(status.quarantine),

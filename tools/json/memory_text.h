@@ -12,7 +12,8 @@ namespace cachalot::tools {
 std::string MemoryInWords(const AgentStatus& status);
 
 // What a person can do, and where the agent looks, while it has no cluster or
-// its cluster grants nothing yet. Empty: nothing is to be done. Escaped.
+// its cluster grants nothing yet. Empty: nothing is to be done. An awaited
+// order is left to AgentStatus::problems. Escaped.
 std::string WhatToDo(const AgentStatus& status);
 
 }  // namespace cachalot::tools

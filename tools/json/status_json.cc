@@ -4,6 +4,7 @@
 #include <string>
 #include <tuple>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/types/address.h"
 #include "engine/types/survival.h"
@@ -47,6 +48,21 @@ void WriteOutage(JsonWriter& body, const Outage& outage) {
   body.AddList("missing", outage.missing, WriteMissingVoter);
   const std::string text = DescribeOutage(outage);
   if (!text.empty()) body.Add("text", text);
+}
+
+void WriteAwaitedOrder(JsonWriter& body, const OrderStatus& order) {
+  body.AddText("kind", order.kind.empty() ? "none" : order.kind);
+  body.AddText("command", order.command);
+  body.AddText("text", order.text);
+}
+
+// The table of `status` has these in several rows.
+std::string DescribeNextStep(const AgentStatus& status) {
+  const std::string to_do = WhatToDo(status);
+  if (to_do.empty() && status.outage.kind == Outage::Kind::kMajorityLost)
+    return DescribeOutage(status.outage);
+  const std::string& order = status.awaited_order.text;
+  return absl::StrCat(to_do, to_do.empty() || order.empty() ? "" : "; ", order);
 }
 
 void WriteLimits(JsonWriter& body, const std::vector<LimitUse>& limits) {
@@ -116,10 +132,10 @@ void WriteStatus(JsonWriter& body, const AgentStatus& status) {
     for (const Address& seed : status.seeds) body.Value(seed.ToString());
   });
   body.Add("quarantine_ms", absl::ToInt64Milliseconds(status.quarantine));
-  const std::string to_do = WhatToDo(status);
-  const bool is_lost = status.outage.kind == Outage::Kind::kMajorityLost;
-  body.Add("to_do",
-           to_do.empty() && is_lost ? DescribeOutage(status.outage) : to_do);
+  body.Add("awaits_values", status.awaits_values);
+  body.AddObject("awaited_order",
+                 [&] { WriteAwaitedOrder(body, status.awaited_order); });
+  body.Add("to_do", DescribeNextStep(status));
   body.Add("locks", status.locks);
   if (!status.limits.empty())
     body.AddObject("limits", [&] { WriteLimits(body, status.limits); });

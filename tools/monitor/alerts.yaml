@@ -69,6 +69,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has met another cluster, and neither ends by itself"
           action: "Run `cachalot dissolve` at a member of the cluster that is to end. It first shows what would be lost."
+      - alert: CachalotAwaitsOrder
+        # CachalotClustersMet reports the wait for a dissolution.
+        expr: cachalot_awaited_order{order!="dissolution"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} waits for an operator, and grants no locks"
+          action: "Read what `cachalot status` has found there. If no missing member or volume can return, run `cachalot {{ $labels.command }}` where it says."
       - alert: CachalotDuplicateMember
         expr: cachalot_duplicate_members > 0
         for: 1m
@@ -84,7 +92,8 @@ groups:
           summary: "{{ $labels.instance }} has stored values that its cluster lacks"
           action: "`cachalot status` there names the file. Restore what is needed, and then remove it."
       - alert: CachalotProblem
-        expr: cachalot_problems > 0
+        # An awaited order is one of the problems, and has an alert of its own.
+        expr: cachalot_problems > 0 unless on (job, instance) (cachalot_awaited_order == 1 and on (job, instance) cachalot_problems == 1)
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -1,15 +1,18 @@
 #include "tools/monitor/metrics.h"
 
 #include <array>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "engine/types/member.h"
 #include "io/api/version.h"
+#include "io/telemetry/order_text.h"
 #include "tools/monitor/dropped.h"
 #include "tools/monitor/metrics_text.h"
 
@@ -36,6 +39,18 @@ void AddLimits(const AgentStatus& status, MetricsText& metrics) {
   add("cachalot_limit_used", "Current usage of a limit.", &LimitUse::used);
   add("cachalot_limit_max", "The usage at which requests are refused.",
       &LimitUse::max);
+}
+
+void AddAwaitedOrder(const OrderStatus& awaited, MetricsText& metrics) {
+  metrics.Begin("cachalot_awaited_order",
+                "1 if this member waits for an operator to run this command.",
+                "gauge");
+  for (const OrderName& order : kOrderNames) {
+    // Without a space, at which simple scripts split a sample from its value.
+    const std::string command(absl::StripPrefix(order.command, "cachalot "));
+    metrics.Add({{"order", order.name}, {"command", command}},
+                awaited.kind == order.name);
+  }
 }
 
 void AddZones(const Survival& survival, MetricsText& metrics) {
@@ -213,7 +228,7 @@ std::string FormatMetrics(const AgentStatus& status,
                 "Time for which this member has known no leader.",
                 status.outage.leaderless);
   metrics.Gauge("cachalot_quarantine_seconds",
-                "Time until a new cluster starts to grant locks.",
+                "Least time until a new cluster starts to grant locks.",
                 status.quarantine);
   metrics.Gauge(
       "cachalot_orphaned_value_files",
@@ -226,6 +241,7 @@ std::string FormatMetrics(const AgentStatus& status,
       "cachalot_duplicate_members",
       "Processes that conflict with this member over a copied identity.",
       size_t{status.duplicates});
+  AddAwaitedOrder(status.awaited_order, metrics);
   metrics.Gauge("cachalot_upgrade_pending_features",
                 "Features that wait until an upgrade is finalized.",
                 status.upgrade.pending.size());

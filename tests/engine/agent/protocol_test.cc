@@ -19,7 +19,7 @@ LocalRequest RoundTrip(LocalRequest request) {
 }
 
 TEST(RequestConversionTest, EveryOperationComesBackAsItself) {
-  for (int i = 0; i <= static_cast<int>(kDissolve); ++i) {
+  for (int i = 0; i <= static_cast<int>(kInit); ++i) {
     const auto operation = static_cast<LocalOperation>(i);
     if (kWatch < operation && operation < kRaiseTokens) continue;  // unused
     EXPECT_EQ(RoundTrip({.operation = operation}).operation, operation);

@@ -28,6 +28,22 @@ TEST(RestartTest, AHandleKeepsNeitherThePortNorTheDirectoryOfItsMember) {
   std::filesystem::remove_all(options.data_dir);
 }
 
+TEST(RestartTest, ABlankFounderAwaitsInit) {
+  CoordinatorOptions options = Founder();
+  options.await_init = true;
+  EXPECT_TRUE(absl::IsInvalidArgument(Coordinator::Create(options).status()));
+  options.data_dir = testing::TempDir() + "/awaits_init";
+  std::unique_ptr<Coordinator> member = Coordinator::Create(options).value();
+  EXPECT_THAT(std::string(member->Connect(absl::Milliseconds(100)).message()),
+              testing::HasSubstr("cachalot init"));
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_EQ(member->Init(), absl::OkStatus());
+    EXPECT_EQ(member->Connect(LongWait()), absl::OkStatus());
+  }
+  member.reset();
+  std::filesystem::remove_all(options.data_dir);
+}
+
 TEST(RestartTest, ConnectNamesAQuarantine) {
   CoordinatorOptions options = Founder();
   options.bootstrap = false;

@@ -177,6 +177,7 @@ TEST_F(RemoteTest, EachRequestNeedsItsRule) {
       {.operation = kKick},
       {.operation = kStop},
       {.operation = kRecover},
+      {.operation = kInit},
       {.operation = kLeave}};
   for (const LocalRequest& request : denied) {
     EXPECT_THAT(Ask(request).text, HasSubstr("no rule such as \"cert:web-1 "))

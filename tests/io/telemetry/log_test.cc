@@ -37,7 +37,7 @@ TEST(LogEventTest, TheListIsInTheOrderOfTheEnumAndNamesAreUnique) {
     EXPECT_THAT(names, Not(testing::Contains(info.name)));
     names.push_back(info.name);
   }
-  EXPECT_EQ(LogEvents().back().event, LogEvent::kLeadOverrun);
+  EXPECT_EQ(LogEvents().back().event, LogEvent::kOrderWaitEnded);
 }
 
 TEST(LogTest, NoTextIsMadeIfNobodyListens) {

@@ -27,6 +27,27 @@ tests:
       - {alertname: CachalotNoTargets, eval_time: 19m, exp_alerts: []}
       - {alertname: CachalotNoAgentReady, eval_time: 20m, exp_alerts: []}
 
+  - name: an awaited order alerts once, with its command
+    interval: 1m
+    input_series:
+      - series: cachalot_awaited_order{job="cachalot", instance="a", order="init", command="init"}
+        values: 1x9 0x9
+      - series: cachalot_problems{job="cachalot", instance="a"}
+        values: 1x9 0x9
+      - series: cachalot_awaited_order{job="cachalot", instance="b", order="dissolution", command="dissolve"}
+        values: 1x19
+    alert_rule_test:
+      - {alertname: CachalotAwaitsOrder, eval_time: 0m, exp_alerts: []}
+      - alertname: CachalotAwaitsOrder
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: cachalot, instance: a, order: init, command: init}
+            exp_annotations:
+              summary: "a waits for an operator, and grants no locks"
+              action: "Read what `cachalot status` has found there. If no missing member or volume can return, run `cachalot init` where it says."
+      - {alertname: CachalotProblem, eval_time: 9m, exp_alerts: []}
+      - {alertname: CachalotAwaitsOrder, eval_time: 10m, exp_alerts: []}
+
   - name: an upgrade alerts in its last days, until it is held
     interval: 1m
     input_series:

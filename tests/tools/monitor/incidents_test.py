@@ -71,7 +71,7 @@ def failover(cluster):
 OUTAGE = {"CachalotNoAgentReady", "CachalotLocksLost", "CachalotJobMissed"}
 BAD_DISK = {"CachalotProblem", "CachalotNoSpareVoter"}
 ALERTS = {
-    lost_quorum: OUTAGE | {"CachalotAgentDown", "CachalotNoLeader"},
+    lost_quorum: OUTAGE | {"CachalotAgentDown", "CachalotAwaitsOrder", "CachalotNoLeader"},
     all_agents_down: {"CachalotAgentDown", "CachalotNoAgentReady"},
     all_targets_gone: {"CachalotNoTargets"},
     full_disk_of_the_leader: BAD_DISK,

@@ -57,6 +57,10 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
       command, "--fsync", options.fsync, {{"always", true}, {"none", false}},
       "with --data-dir: always (a grant waits for the disks of a quorum) or "
       "none (after a power failure a lock may be granted twice) [always]");
+  command.add_flag("--await-init", options.await_init,
+                   "with --data-dir: bootstrap no cluster from blank "
+                   "directories until `cachalot init`, because the volumes "
+                   "may just be missing");
   command.add_flag("--force-bootstrap", options.force_bootstrap,
                    "bootstrap a new cluster although the directory names "
                    "another, which must be permanently gone; for one start");
@@ -74,13 +78,14 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
   AddOption(command, "--leader-zone", "NAME", options.leader_zone,
             "the zone that should lead; give all agents the same")
       ->expected(0, 1);
-  AddChoice<OnSplit>(command, "--on-split", options.on_split,
-                     {{"protect", OnSplit::kProtect},
-                      {"merge", OnSplit::kMerge},
-                      {"alarm", OnSplit::kAlarm}},
-                     "if a second cluster has the same name: protect (one "
-                     "joins the other, but none that has stored values), merge "
-                     "(even one that has) or alarm (only report it) [protect]");
+  AddChoice<OnSplit>(
+      command, "--on-split", options.on_split,
+      {{"protect", OnSplit::kProtect},
+       {"merge", OnSplit::kMerge},
+       {"alarm", OnSplit::kAlarm}},
+      "if a second cluster has the same name: protect (one "
+      "joins the other, but none with data directories, unless it is a single "
+      "unused voter), merge (either may) or alarm (only report it) [protect]");
   AddChoice<OnMajorityLoss>(
       command, "--on-majority-loss", options.on_majority_loss,
       {{"wait", OnMajorityLoss::kWait}, {"recover", OnMajorityLoss::kRecover}},

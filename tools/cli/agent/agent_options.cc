@@ -91,6 +91,13 @@ absl::Status RequireSeeds(const AgentOptions& options) {
       options.bind));
 }
 
+absl::Status RequireDataDirectory(const AgentOptions& options) {
+  if (!options.await_init || !options.data_dir.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "--await-init needs --data-dir, because a cluster in memory must "
+      "bootstrap again by itself: set the directory, or omit the option");
+}
+
 absl::Status RequireSocket(const AgentOptions& options) {
   if (!options.socket.empty() || PortOf(options.bind) != 0) {
     return absl::OkStatus();
@@ -127,6 +134,7 @@ absl::Status CheckAddresses(const AgentOptions& options) {
 absl::Status CheckComplete(const AgentOptions& options) {
   absl::Status status = InAgentTerms(RequireSeeds(options), options);
   status.Update(InAgentTerms(RequireKeys(options), options));
+  status.Update(InAgentTerms(RequireDataDirectory(options), options));
   status.Update(CheckValues(options));
   status.Update(RequireSocket(options));
   return status;
@@ -178,6 +186,7 @@ CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options) {
   result.fsync = options.fsync;
   result.busy_poll = options.busy_poll && !options.no_busy_poll;
   result.force_bootstrap = options.force_bootstrap;
+  result.await_init = options.await_init;
   result.bootstrap_expect = options.bootstrap_expect;
   result.is_agent = true;
   result.vote = options.vote;

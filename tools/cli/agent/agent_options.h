@@ -45,6 +45,7 @@ struct AgentOptions {
   bool busy_poll = false;
   bool no_busy_poll = false;  // overrides `busy_poll`
   bool force_bootstrap = false;
+  bool await_init = false;
   std::string zone;
   std::string leader_zone;
   VotePolicy vote = VotePolicy::kAuto;

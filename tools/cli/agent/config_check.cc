@@ -75,6 +75,7 @@ void OmitDirectoriesThatSystemdCreates(AgentOptions& options) {
     if (!options.data_dir.empty() && !options.state_dir) options.state_dir = "";
     if (options.state_dir.has_value()) omit(*options.state_dir);
     omit(options.data_dir);
+    options.await_init &= !options.data_dir.empty();
     omit(options.record);
     omit(options.socket);
   }

@@ -36,8 +36,11 @@ namespace {
 // These would store state, form a cluster with other members, or replace the
 // certificates.
 constexpr std::array kNotWithDev = {
-    "advertise", "bootstrap-expect", "ca",       "cert", "cert-key", "crl",
-    "data-dir",  "founders",         "insecure", "join", "key-file", "record"};
+    "advertise", "await-init", "bootstrap-expect",
+    "ca",        "cert",       "cert-key",
+    "crl",       "data-dir",   "founders",
+    "insecure",  "join",       "key-file",
+    "record"};
 
 // Marks a directory whose certificates may be replaced.
 constexpr char kDevMarkerName[] = "README-dev.txt";

@@ -210,6 +210,19 @@ ExitCode EndQuarantine(const ClientOptions& options,
     if (!asked.reply.has_value()) return asked.exit_code;
     left = absl::ZeroDuration();
     words = "the quarantine is over: the cluster grants locks\n";
+  } else if (asked.reply->status->awaited_order.kind == "end_of_restore") {
+    words =
+        "No founder sends the rest of the values that the cluster is "
+        "restoring.\nNothing has been changed. To open the cluster without "
+        "them, if all holders of the earlier cluster have stopped, run: "
+        "cachalot end-quarantine --yes\n";
+  } else if (asked.reply->status->awaits_values) {
+    words = absl::StrCat(
+        "The cluster is still restoring values, and stays closed for at least ",
+        Words(left),
+        ".\nNothing has been changed. If all holders of the earlier cluster "
+        "have stopped, it can open as soon as it has the values: cachalot "
+        "end-quarantine --yes\n");
   } else if (left > absl::ZeroDuration()) {
     words = absl::StrCat(
         "Locks of the earlier cluster may be in use for another ", Words(left),

@@ -1,0 +1,21 @@
+#ifndef IO_DRIVER_FIRST_START_H_
+#define IO_DRIVER_FIRST_START_H_
+
+#include <string>
+
+#include "engine/node/node.h"
+#include "engine/types/request.h"
+
+namespace cachalot {
+
+// The founders that keep `node` from bootstrapping a cluster, with escaped
+// names. Empty if there are none, or if it has or remembers a cluster.
+std::string DescribeMissingFounders(const Node& node);
+
+// The answer of EngineDriver::Init(), for a node that gets the order if it
+// awaits one.
+Answer AnswerInit(const Node& node);
+
+}  // namespace cachalot
+
+#endif  // IO_DRIVER_FIRST_START_H_
