@@ -74,6 +74,7 @@ class Pod:
 
         self.words = ["agent", "--config", self.config, *map(expand, container["args"])]
         self.words.append("--zone=" + variables["CACHALOT_ZONE"])
+        self.environment = {**os.environ, "CACHALOT_AWAIT_INIT": variables["CACHALOT_AWAIT_INIT"]}
         if number == 0:
             self.words.remove("--no-page")
         self.local = expand("--agent=$(CACHALOT_AGENT)")
@@ -83,7 +84,7 @@ class Pod:
 
     def start(self):
         with self.log.open("a") as log:
-            self.process = start(*self.words, stdout=log)
+            self.process = start(*self.words, stdout=log, env=self.environment)
 
     def get(self, path):
         try:
@@ -114,6 +115,8 @@ def setUpModule():
     subprocess.check_call(["mount", "--bind", FOLDER / "hosts", "/etc/hosts"])
     subprocess.check_call(["ip", "link", "set", "lo", "up"])
     PODS.extend(Pod(i, objects[-1]["spec"]["template"]["spec"]["containers"][0]) for i in range(3))
+    PODS[0].await_log("order_awaited")
+    cachalot("init", "--timeout=25s", PODS[0].local)
     for pod in PODS:
         pod.await_ready()
 

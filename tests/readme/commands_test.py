@@ -133,6 +133,8 @@ def packaged_cluster():
         rest = re.sub(r"(?m)^(bind|join) = .*\n", "", config.read_text())
         config.write_text(rest + as_on(machine, block("deployment", "founders =").text))
         machine.run(script("deployment", "systemctl enable"))
+    machines[0].await_true("the agent", lambda: machines[0].ask("status").get("name"))
+    machines[0].run(script("deployment", "cachalot init").rstrip() + " --timeout 50s")
     for machine in machines:
         machine.await_ready(failures=1)
         machine.run(script("deployment", "cachalot status"))

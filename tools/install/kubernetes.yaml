@@ -98,6 +98,8 @@ spec:
             # Empty unless Kubernetes copies the node's label to the pod.
             - name: CACHALOT_ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            # --await-init: blank volumes wait for `cachalot init`. As a variable, it lets an older image start.
+            - {name: CACHALOT_AWAIT_INIT, value: "true"}
             - {name: CACHALOT_AGENT, value: /var/lib/cachalot/data/agent.sock}
           # Has CACHALOT_CLUSTER. Optional, because volumes that were created without a name refuse one.
           envFrom:

@@ -75,9 +75,11 @@ class ComposeTest(unittest.TestCase):
     def is_healthy(self, agent):
         return self.succeeds(agent, SERVICES[agent]["healthcheck"]["test"][1:])
 
-    def up(self):
+    def up(self, is_first=False):
         self.assertTrue(self.succeeds("certificates"))
         processes = [self.start(agent) for agent in AGENTS]
+        if is_first:
+            await_true("the order", lambda: self.succeeds("lock1", ["cachalot", "init"]))
         for agent in AGENTS:
             await_true(f"{agent} to be healthy", lambda: self.is_healthy(agent))
         return processes
@@ -90,7 +92,7 @@ class ComposeTest(unittest.TestCase):
         return subprocess.check_output(words, text=True, timeout=PATIENCE_S)
 
     def test_the_cluster_grants_locks_and_keeps_values_in_its_volumes(self):
-        processes = self.up()
+        processes = self.up(is_first=True)
         self.assertTrue(self.succeeds("lock2", ["cachalot", "run", "job", "--", "true"]))
         write = [PROGRAM, "value", "job", "--set", "kept", "--stay"]
         self.from_the_host("lock1", "run", "job", "--", *write)

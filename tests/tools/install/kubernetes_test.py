@@ -20,6 +20,8 @@ HOME = pathlib.Path.home()
 MANIFEST = pathlib.Path("tools/install/kubernetes.yaml").absolute()
 *OTHERS, STATEFUL_SET = yaml.safe_load_all(MANIFEST.read_text())
 CONTAINER, = STATEFUL_SET["spec"]["template"]["spec"]["containers"]
+VARIABLES = [f"{each['name']}={each['value']}" for each in CONTAINER["env"]
+             if each["name"] == "CACHALOT_AWAIT_INIT"]
 NEW_PROGRAM, FORMER_PROGRAM = os.environ["NEW_PROGRAM"], os.environ["FORMER_PROGRAM"]
 
 # What needs a kubelet is done here, and the rest by the API server.
@@ -91,7 +93,7 @@ class Pod:
             "/etc/cachalot": f"{HOME}/pki",
         }.items():
             words = words.replace(old, new)
-        self.process = start(self.name, program, "agent", *words.split())
+        self.process = start(self.name, "env", *VARIABLES, program, "agent", *words.split())
 
     def stop(self):
         self.process.terminate()
@@ -138,9 +140,12 @@ class KubernetesTest(unittest.TestCase):
               f"cachalot value page --set {value} --stay")
 
     def install(self):
-        *commands, members = self.block("kubectl apply").splitlines()
-        shell("\n".join(commands).replace("tools/install/kubernetes.yaml", str(MANIFEST)))
+        shell(self.block("kubectl apply").replace("tools/install/kubernetes.yaml", str(MANIFEST)))
         self.pods = [Pod(number, FORMER_PROGRAM) for number in range(3)]
+        init, members = self.block("cachalot init").splitlines()
+        if "--await-init" in output_of(FORMER_PROGRAM, "agent", "--help"):
+            await_true("the first pod", lambda: self.pods[0].ask("status").get("name"))
+            shell(init)
         self.await_spare_voter()
         self.assertEqual(len(set(re.findall(r"cachalot-\d", shell(members)))), 3)
 
