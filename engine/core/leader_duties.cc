@@ -78,6 +78,20 @@ void LiftValidityLimit(NodeCore& core) {
   }
 }
 
+// A process that has just been killed has still answered lately. If another
+// member already listens at its address, it will not answer again.
+bool MayAcknowledge(const NodeCore& core, NodeId voter) {
+  if (!core.Answers(voter)) return false;
+  const auto& members = core.membership.others();
+  const auto fact = members.find(voter);
+  if (fact == members.end() || fact->second.state < MemberState::kFailed)
+    return true;
+  return absl::c_none_of(members, [&](const auto& other) {
+    return other.second.state == MemberState::kAlive &&
+           other.second.address == fact->second.address;
+  });
+}
+
 }  // namespace
 
 // When something is due, which may be over; never if that is not to be
@@ -149,10 +163,14 @@ void LeaderDuties::ReviewVoters(NodeCore& core) {
       core.consensus.configuration().voters, JudgeVoters(core, NodeId()),
       core.options.consensus.voters_max);
   if (!voters.has_value()) return NoteMovedVoters(core);
-  // A change that those who answer cannot commit would only be in the way.
-  const bool can_commit = HasMajority(*voters, [&](NodeId id) {
-    return core.AnswersSince(id, last_departure_);
-  });
+  // A change that those who answer cannot commit would only be in the way: the
+  // present voters could not resume without a majority of the new ones.
+  const bool can_commit =
+      HasMajority(
+          *voters,
+          [&](NodeId id) { return core.AnswersSince(id, last_departure_); }) &&
+      HasMajority(core.consensus.configuration().voters,
+                  [&](NodeId id) { return MayAcknowledge(core, id); });
   if (can_commit) core.consensus.ChangeVoters(core.now.slow, *voters);
   IntroduceLearnersToSuccessors(core, learners);
 }

@@ -197,6 +197,21 @@ TEST_F(AwaitedOrderTest, AnOrderForAnEarlierClusterReplacesNoLaterOne) {
   ExpectFoundersToAwait(Kind::kRecovery);
 }
 
+TEST_F(AwaitedOrderTest, ABlankRestartDoesNotBlockAQuorumThatReturns) {
+  StartMembers(3);
+  Store(1, "k", "v");
+  int leader = 1;
+  while (!cluster_.node(leader).consensus().leads()) ++leader;
+  const int blank = leader % 3 + 1;
+  cluster_.Kill(blank % 3 + 1);
+  cluster_.Run(absl::Seconds(4));
+  const SavedState volume = cluster_.DiskOf(blank);
+  StartEmpty(blank);
+  cluster_.Run(absl::Seconds(10));
+  StartWith(blank, volume);
+  EXPECT_EQ(ValueOf(leader, "k"), "v");
+}
+
 TEST_F(AwaitedOrderTest, FoundersWithDifferentBackupsNameTheLatest) {
   StartMembers(3);
   Store(1, "k", "monday");
