@@ -57,6 +57,20 @@ bool IsLossAssumed(const Memory& memory) {
   return memory.is_lost && memory.votes.ids.empty() && !is_declared;
 }
 
+// A blank founder must not forget with a restart that a peer has reported a
+// cluster. It is stored as a past one without votes or flags, which older
+// releases keep and do not act on.
+void RememberReport(NodeCore& core, Metadata& metadata, ClusterId reported) {
+  Memory& memory = metadata.mutable_memory();
+  if (reported.IsNone() || !memory.cluster.IsNone() ||
+      memory.FindPast(reported) != nullptr)
+    return;
+  if (memory.past.size() == Memory::kPastMax)
+    memory.past.erase(memory.past.begin());
+  memory.past.push_back({.cluster = reported});
+  metadata.Save(core);
+}
+
 }  // namespace
 
 // This node knows that nobody holds a lock in a cluster of this name that it
@@ -460,6 +474,8 @@ void Bootstrap::FireBirth(NodeCore& core, Metadata& metadata) {
   }
   CheckLoss(core, metadata);
   ApplyMandate(core, metadata);
+  if (birth_.takes_part())
+    RememberReport(core, metadata, core.claim.earlier_cluster);
   AskMissingFounders(core);
   Outbox birth;
   birth_.FireTimers(core.now.slow, birth);

@@ -97,6 +97,11 @@ void Mandate::ForgetPeers() {
 
 Mandate::Sighting Mandate::FindSighting(const Memory& memory) const {
   if (!IsSettled(memory, sighting_.cluster)) return sighting_;
+  // An earlier process with this blank directory has heard of it.
+  for (const PastCluster& past : memory.past) {
+    if (memory.cluster.IsNone() && !IsSettled(memory, past.cluster))
+      return {past.cluster};
+  }
   for (const auto& [name, founder] : founders_) {
     if (!IsSettled(memory, founder.sighting.cluster)) return founder.sighting;
   }

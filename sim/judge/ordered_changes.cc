@@ -55,8 +55,10 @@ void OrderedChanges::Stepped(const World& world, HostId host,
   const auto* const frame = std::get_if<FrameReceived>(&event);
   if (frame == nullptr || !cluster.IsNone()) return;
   const absl::StatusOr<Envelope> envelope = Decode(frame->bytes);
+  if (!envelope.ok()) return;
   // A founder cannot tell whether a bootstrap that it agreed to has succeeded.
-  if (envelope.ok() && node.memory().FindPast(envelope->cluster) == nullptr)
+  const PastCluster* const past = node.memory().FindPast(envelope->cluster);
+  if (past == nullptr || *past == PastCluster{.cluster = envelope->cluster})
     process.heard.insert(envelope->cluster);
 }
 

@@ -144,6 +144,18 @@ TEST_F(AwaitedOrderTest, AFounderThatHasOnlyHeardOfAClusterCanReplaceIt) {
   EXPECT_EQ(cluster_.OrphansOf(4).size(), 1);
 }
 
+TEST_F(AwaitedOrderTest, FoundersRememberTheClusterThatTheyHaveHeardOf) {
+  StartMembers(4);
+  const ClusterId old = ClusterOf(1);
+  StopFounders();
+  StartMembers(3);
+  cluster_.Kill(4);
+  StopFounders();
+  for (const int node : {1, 2, 3}) Restart(node);
+  ExpectFoundersToAwait(Kind::kRecovery);
+  EXPECT_EQ(AwaitedAt(1).cluster, old);
+}
+
 TEST_F(AwaitedOrderTest, MissingJournalsProveNothing) {
   StartMembers(3);
   Store(1, "k", "v");
