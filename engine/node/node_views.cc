@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "engine/node/node.h"
 #include "engine/types/limits.h"
 
@@ -124,10 +125,16 @@ AwaitedOrder Node::FindAwaitedOrder() const {
       return {.kind = kDissolution,
               .cluster = other.cluster,
               .address = other.address};
-    // A new member has yet to hear its leader.
-    if (memory().cluster != core_.identity.cluster ||
-        FindRecovery() != Recovery::kPossible)
-      return {};
+    if (FindRecovery() != Recovery::kPossible) return {};
+    // A blank founder has joined just before the others saw their loss. Any
+    // other new member has yet to hear its leader.
+    if (memory().cluster != core_.identity.cluster) {
+      const bool is_founder =
+          core_.options.is_own_seed ||
+          absl::c_linear_search(core_.options.founders, core_.options.name);
+      if (!is_founder || bootstrap_.founders() != 0) return {};
+      return {kRecovery, AwaitedOrder::Evidence::kPeer, core_.identity.cluster};
+    }
     const bool has_log = core_.consensus.last_index() > LogIndex();
     return {kRecovery,
             has_log ? AwaitedOrder::Evidence::kLog

@@ -156,6 +156,18 @@ TEST_F(AwaitedOrderTest, FoundersRememberTheClusterThatTheyHaveHeardOf) {
   EXPECT_EQ(AwaitedAt(1).cluster, old);
 }
 
+TEST_F(AwaitedOrderTest, AFounderThatRestartsBlankAtOnceSoonReportsItsWait) {
+  StartMembers(5);
+  const ClusterId old = ClusterOf(1);
+  StopFounders();
+  for (const int node : {1, 2, 3}) StartEmpty(node);
+  cluster_.Run(absl::Seconds(12));
+  for (const int node : {1, 2, 3}) {
+    EXPECT_EQ(AwaitedAt(node).kind, Kind::kRecovery) << node;
+    EXPECT_EQ(AwaitedAt(node).cluster, old) << node;
+  }
+}
+
 TEST_F(AwaitedOrderTest, MissingJournalsProveNothing) {
   StartMembers(3);
   Store(1, "k", "v");
