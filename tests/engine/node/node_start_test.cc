@@ -129,6 +129,7 @@ TEST_F(NodeStartTest, ARestartedLeaderAnswersNoReadWhileASuccessorMayExist) {
 }
 
 TEST_F(NodeStartTest, TellsAnotherSeekerThatAPastClusterIsOver) {
+  core_.options.keeps_log = false;
   Remember(
       {.cluster = kCluster, .past = {{.cluster = kForeign, .is_over = true}}});
   Start();
