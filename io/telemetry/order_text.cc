@@ -39,7 +39,7 @@ std::string DescribeRecovery(const AwaitedOrder& order) {
       " reports the earlier cluster ", cluster,
       ", so it will not bootstrap another: check that its volume is mounted. "
       "If a quorum is permanently lost, run `cachalot recover` at a survivor "
-      "of that cluster");
+      "of that cluster that has a log, or else here");
 }
 
 std::string DescribeSources(const AwaitedOrder& order) {
