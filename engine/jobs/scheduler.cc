@@ -28,7 +28,8 @@ void Scheduler::ForEachJob(const JobTime& now, const auto& tell) {
   }
 }
 
-void Scheduler::Configure(const JobTime& now, std::vector<JobOptions> jobs) {
+void Scheduler::Configure(const JobTime& now, std::vector<JobOptions> jobs,
+                          const std::set<std::string>& belated) {
   if (is_stopped_) return;
   const bool is_reload = std::exchange(is_configured_, true);
   std::set<std::string> names;
@@ -37,8 +38,9 @@ void Scheduler::Configure(const JobTime& now, std::vector<JobOptions> jobs) {
     if (const auto known = jobs_.find(name); known != jobs_.end()) {
       known->second.job.Reconfigure(now, std::move(options), port_);
     } else {
+      const bool is_added = is_reload && !belated.contains(name);
       jobs_.emplace(
-          name, Entry{ScheduledJob(now, std::move(options), host_, is_reload)});
+          name, Entry{ScheduledJob(now, std::move(options), host_, is_added)});
     }
   }
   ForEachJob(now, [&](const std::string& name, ScheduledJob& job) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,8 +33,11 @@ class Scheduler {
 
   // Replaces the set of jobs, and ends no run. A job that is left out keeps its
   // lock until its current run has ended. A job that a later call adds begins
-  // with its next tick. REQUIRES: their names differ.
-  void Configure(const JobTime& now, std::vector<JobOptions> jobs);
+  // with its next tick, unless it is among `belated`: the jobs that the first
+  // call would have had if the driver had been able to load them.
+  // REQUIRES: their names differ.
+  void Configure(const JobTime& now, std::vector<JobOptions> jobs,
+                 const std::set<std::string>& belated = {});
   // Releases all locks. A current run has `drain` to finish.
   void Stop(const JobTime& now, absl::Duration drain);
 

@@ -67,6 +67,8 @@ int JobSupervisor::Run() {
   // stays locked in a child if another thread was using it.
   streams_->Post([] {});
   streams_->Flush(kExitPatience);
+  for (const auto& [file, problems] : loader_.jobs().problems)
+    refused_since_start_.insert(file);
   Configure(started_at_);
   while (true) {
     ReadSignals();
@@ -169,14 +171,21 @@ void JobSupervisor::Reload() {
 
 void JobSupervisor::Configure(const JobTime& loaded_at) {
   std::vector<JobOptions> jobs;
+  std::set<std::string> belated;
   for (const auto& [name, job] : loader_.jobs().jobs) {
     jobs.push_back(job.options);
     commands_[name] = job.command;
+    if (refused_since_start_.contains(job.file)) belated.insert(name);
+  }
+  if (!loader_.jobs().is_refused) {
+    std::erase_if(refused_since_start_, [this](const std::string& file) {
+      return !loader_.jobs().problems.contains(file);
+    });
   }
   for (const std::string& warning : loader_.jobs().warnings) Say(warning);
   for (const std::string& line : loader_.jobs().DescribeRefusals()) Say(line);
   refusals_.Set(loader_.jobs().RefusedFiles());
-  scheduler_.Configure(loaded_at, std::move(jobs));
+  scheduler_.Configure(loaded_at, std::move(jobs), belated);
   std::erase_if(commands_, [this](const auto& command) {
     return !scheduler_.has_job(command.first);
   });

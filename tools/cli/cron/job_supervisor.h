@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -66,6 +67,8 @@ class JobSupervisor : private HolderSession::Listener {
   const FileDescriptor signal_fd_;
   const uint64_t secret_;
   JobLoader loader_;
+  // Nobody has disabled the jobs of these files, so they follow `--missed`.
+  std::set<std::string> refused_since_start_;
   Scheduler scheduler_;
   RefusalLocks refusals_;
   JobTime started_at_;  // ticks count from before the wait for an agent
