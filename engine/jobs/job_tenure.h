@@ -62,6 +62,7 @@ class JobTenure {
   std::optional<absl::Time> known_record() const {
     return ledger_.known_record();
   }
+  bool is_status_written() const { return status_.is_written(); }
   bool is_running() const { return phase_ != RunPhase::kNone; }
   // Set when the lock is to be released. The tenure then does nothing more.
   const Ending* ending() const {

@@ -106,6 +106,7 @@ void ScheduledJob::OnAcquired(const JobTime& now, const Answer& answer,
     state_ = State::kRunner;
     tenure_.emplace(JobTenure::Context{now, options_, port}, host_, answer,
                     load_);
+    for (const ForcedEnd& end : unwritten_ends_) tenure_->OnForcedEnd(end);
     return;
   }
   state_ = State::kPaused;
@@ -174,6 +175,9 @@ void ScheduledJob::OnRunEnded(const JobTime& now, int exit_code, RunEnd end,
 }
 
 void ScheduledJob::OnForcedEnd(const ForcedEnd& end) {
+  if (unwritten_ends_.size() == JobStatus::kHistoryMax)
+    unwritten_ends_.erase(unwritten_ends_.begin());
+  unwritten_ends_.push_back(end);
   if (tenure_.has_value()) tenure_->OnForcedEnd(end);
 }
 
@@ -204,6 +208,7 @@ void ScheduledJob::Advance(const JobTime& now, JobPort& port) {
   if (tenure_.has_value()) {
     tenure_->Advance({now, options_, port});
     is_running_ = tenure_->is_running();
+    if (tenure_->is_status_written()) unwritten_ends_.clear();
     const JobTenure::Ending* const ending = tenure_->ending();
     if (ending == nullptr) return;
     if (!ending->warning.empty()) Warn({options_.name, ending->warning}, port);

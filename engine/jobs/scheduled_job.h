@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "engine/jobs/command_check.h"
@@ -72,6 +73,9 @@ class ScheduledJob {
   RequestId inspection_;  // with which a standby reads the record
   CommandCheck command_check_;
   std::optional<JobTenure> tenure_;
+  // Those that the stored status may lack, the oldest first. A run that ends in
+  // an outage is reported by the next tenure.
+  std::vector<ForcedEnd> unwritten_ends_;
   absl::Duration pause_;     // after the release
   bool is_running_ = false;  // also without the lock, if the driver allows that
   std::optional<absl::Duration> clock_offset_;  // of the wall clock

@@ -25,6 +25,22 @@ JobDrop RetryOf(const JobRun& failed) {
           .attempt = failed.attempt + 1};
 }
 
+// `own` may have ends from an earlier tenure of this process. Their write may
+// have succeeded without an answer, and other runners may have added later
+// ones.
+std::vector<ForcedEnd> MergeEnds(const std::vector<ForcedEnd>& own,
+                                 std::vector<ForcedEnd> stored) {
+  for (auto end = own.rbegin(); end != own.rend(); ++end) {
+    if (std::ranges::find(stored, *end) != stored.end()) continue;
+    const auto older = std::ranges::find_if(
+        stored,
+        [&](const ForcedEnd& other) { return other.tick <= end->tick; });
+    stored.insert(older, *end);
+  }
+  stored.resize(std::min(stored.size(), JobStatus::kHistoryMax));
+  return stored;
+}
+
 }  // namespace
 
 StatusKeeper::StatusKeeper(const std::string& job, FencingToken token,
@@ -239,9 +255,7 @@ void StatusKeeper::Inherit(JobStatus stored, JobPort& port) {
   std::vector<JobRun>& history = own_.history;
   history.insert(history.end(), stored.history.begin(), stored.history.end());
   history.resize(std::min(history.size(), JobStatus::kHistoryMax));
-  std::vector<ForcedEnd>& ends = own_.forced_ends;
-  ends.insert(ends.end(), stored.forced_ends.begin(), stored.forced_ends.end());
-  ends.resize(std::min(ends.size(), JobStatus::kHistoryMax));
+  own_.forced_ends = MergeEnds(own_.forced_ends, std::move(stored.forced_ends));
 }
 
 void StatusKeeper::TakeOrders(const JobStatus& stored, JobPort& port) {
