@@ -40,7 +40,9 @@ class JobTenure {
   // Each of these is followed by Advance().
   void Reconfigure(const Context& context);
   // A reload has put the job back after it had removed it.
-  void Enable(const Context& context) { ledger_.Enable(ForLedger(context)); }
+  void Enable(const Context& context, absl::Time removed_at) {
+    ledger_.Enable(ForLedger(context), removed_at);
+  }
   // No run begins, and the current one ends at `by`. Nothing: the job goes on.
   void Stop(std::optional<FastInstant> by) { stop_by_ = by; }
   // False if the answer is to another request.

@@ -65,7 +65,7 @@ void ScheduledJob::Reconfigure(const JobTime& now, JobOptions options,
   if (state_ == State::kPaused) due_ = FastInstant();
   if (!tenure_.has_value()) return;
   tenure_->Reconfigure({now, options_, port});
-  if (is_added) tenure_->Enable({now, options_, port});
+  if (is_added) tenure_->Enable({now, options_, port}, load_.removed_at);
   tenure_->Stop(std::nullopt);
 }
 
@@ -74,6 +74,12 @@ void ScheduledJob::Stop(FastInstant by, JobPort& port) {
   if (tenure_.has_value()) tenure_->Stop(stop_by_);
   command_check_.End(options_, port);
   LeaveQueue(port);
+}
+
+void ScheduledJob::Remove(const JobTime& now, JobPort& port) {
+  CheckClock(now, port);
+  if (!stop_by_.has_value()) load_.removed_at = now.wall;
+  Stop(FastInstant::Never(), port);
 }
 
 void ScheduledJob::LeaveQueue(JobPort& port) {
@@ -197,6 +203,7 @@ void ScheduledJob::CheckClock(const JobTime& now, JobPort& port) {
   stays_out_until_ = now.fast + options_.policy.ttl;
   // A machine may set its clock by years just after it has booted.
   load_.loaded_at += step;
+  load_.removed_at += step;
   if (load_.added_at.has_value()) *load_.added_at += step;
   if (tenure_.has_value()) tenure_->OnClockStepped();
   LeaveQueue(port);

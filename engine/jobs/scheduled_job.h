@@ -26,6 +26,8 @@ class ScheduledJob {
   void Reconfigure(const JobTime& now, JobOptions options, JobPort& port);
   // The job ends when its current run has, which is ended at `by`.
   void Stop(FastInstant by, JobPort& port);
+  // A reload has left the job out. Its current run continues.
+  void Remove(const JobTime& now, JobPort& port);
   // False if the answer is no longer awaited.
   bool OnAnswer(const JobTime& now, RequestId request, const Answer& answer,
                 JobPort& port);

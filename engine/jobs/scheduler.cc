@@ -44,7 +44,7 @@ void Scheduler::Configure(const JobTime& now, std::vector<JobOptions> jobs,
     }
   }
   ForEachJob(now, [&](const std::string& name, ScheduledJob& job) {
-    if (!names.contains(name)) job.Stop(FastInstant::Never(), port_);
+    if (!names.contains(name)) job.Remove(now, port_);
   });
 }
 

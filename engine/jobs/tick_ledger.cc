@@ -8,6 +8,8 @@
 namespace cachalot {
 namespace {
 
+constexpr size_t kExclusionsMax = 16;
+
 absl::Time JustBefore(absl::Time time) { return time - absl::Nanoseconds(1); }
 
 JobDrop OneTick(absl::Time tick) {
@@ -46,7 +48,8 @@ TickLedger::TickLedger(const Context& context, absl::string_view record,
   if (plan_.is_of_other_schedule())
     plan_.NoteChange(plan_.DateChange(load.loaded_at, now));
   if (load.added_at.has_value())
-    Exclude(std::min(*load.added_at, now) - delay, JobDrop::kDisabled);
+    Exclude({load.removed_at - delay, std::min(*load.added_at, now) - delay,
+             JobDrop::kDisabled});
   if (LacksRecord(now)) {
     AccountThrough(context,
                    std::max(load.loaded_at - delay,
@@ -69,13 +72,21 @@ void TickLedger::Reconfigure(const Context& context) {
   plan_.Reconfigure(job.schedule, job.policy.missed, now.wall);
 }
 
-void TickLedger::Enable(const Context& context) {
+void TickLedger::Enable(const Context& context, absl::Time removed_at) {
   load_.added_at = context.now.wall;
-  Exclude(context.now.wall - context.job.delay(), JobDrop::kDisabled);
+  const absl::Duration delay = context.job.delay();
+  Exclude({removed_at - delay, context.now.wall - delay, JobDrop::kDisabled});
 }
 
-void TickLedger::Exclude(absl::Time through, const char* reason) {
-  if (through > exclusion_.through) exclusion_ = {through, reason};
+void TickLedger::Exclude(const Exclusion& exclusion) {
+  std::erase_if(exclusions_, [this](const Exclusion& former) {
+    return former.through <= plan_.last();
+  });
+  if (exclusions_.size() < kExclusionsMax)
+    return exclusions_.push_back(exclusion);
+  Exclusion& last = exclusions_.back();
+  last.after = std::min(last.after, exclusion.after);
+  last.through = std::max(last.through, exclusion.through);
 }
 
 void TickLedger::AccountThrough(const Context& context, absl::Time time) {
@@ -160,8 +171,7 @@ bool TickLedger::FollowOlderRelease(const Context& context,
 
 std::optional<TickLedger::Move> TickLedger::FindPass(const Context& context,
                                                      bool is_running) const {
-  if (plan_.next() <= exclusion_.through)
-    return Move{exclusion_.through, exclusion_.reason};
+  if (const auto excluded = FindExcluded(context, is_running)) return excluded;
   if (const auto restart = plan_.FindRestart(context.now.wall))
     return Move{*restart, JobDrop::kChanged};
   // A runner that is idle passes over late ticks when it records a later one.
@@ -170,6 +180,22 @@ std::optional<TickLedger::Move> TickLedger::FindPass(const Context& context,
   const std::optional<absl::Time> expired = plan_.FindExpired(now);
   if (!expired.has_value()) return std::nullopt;
   return Move{*expired, is_running ? JobDrop::kOverlap : nullptr};
+}
+
+std::optional<TickLedger::Move> TickLedger::FindExcluded(
+    const Context& context, bool is_running) const {
+  for (const auto& [after, through, reason] : exclusions_) {
+    if (after < plan_.next() && plan_.next() <= through)
+      return Move{through, reason};
+  }
+  // With kRunAll, the ticks before an exclusion start first. Otherwise a later
+  // tick replaces them, even if it is excluded.
+  if (context.job.policy.missed == MissedTicks::kRunAll) return std::nullopt;
+  for (const auto& [after, through, reason] : exclusions_) {
+    if (plan_.next() <= after && plan_.Between(after, through).count > 0)
+      return Move{after, is_running ? JobDrop::kOverlap : nullptr};
+  }
+  return std::nullopt;
 }
 
 void TickLedger::Begin(const Context& context, const Move& move) {
@@ -240,7 +266,8 @@ void TickLedger::DropRetired(const Context& context, absl::Time tick) {
   const absl::Time resumed_at = orders.retired_at.has_value()
                                     ? now.wall
                                     : orders.resumed_at.value_or(now.wall);
-  Exclude(std::min(resumed_at, now.wall) - job.delay(), JobDrop::kRetired);
+  Exclude({.through = std::min(resumed_at, now.wall) - job.delay(),
+           .reason = JobDrop::kRetired});
 }
 
 void TickLedger::LogDueTicks(const Context& context) const {

@@ -24,6 +24,8 @@ struct JobLoad {
   std::optional<absl::Time> added_at;
   // The last record that the process has seen, in case the cluster loses it.
   std::optional<absl::Time> known_record;
+  // When a reload had removed the job, if its run lasted until `added_at`.
+  absl::Time removed_at = absl::InfinitePast();
 };
 
 // Accounts for the ticks of a job while a runner has its lock: each tick that
@@ -62,8 +64,8 @@ class TickLedger {
   bool WasDisabledAt(absl::Time time) const { return time <= load_.added_at; }
 
   void Reconfigure(const Context& context);
-  // A reload has put the job back. It begins with its next tick.
-  void Enable(const Context& context);
+  // A reload has put the job back. No tick since `removed_at` starts.
+  void Enable(const Context& context, absl::Time removed_at);
   // Adds the ticks that the former runner has not reported to its status.
   // Returns whether the plan has changed.
   bool Inherit(const Context& context, JobStatus& stored);
@@ -85,8 +87,9 @@ class TickLedger {
   void LogDueTicks(const Context& context) const;
 
  private:
-  // No tick up to `through` may start.
+  // No tick in (`after`, `through`] may start.
   struct Exclusion {
+    absl::Time after = absl::InfinitePast();
     absl::Time through = absl::InfinitePast();
     const char* reason = nullptr;
   };
@@ -103,7 +106,9 @@ class TickLedger {
   bool FollowOtherSchedule(const Context& context, const JobStatus& stored);
   bool FollowOlderRelease(const Context& context, const JobStatus& stored);
   bool LacksRecord(absl::Time now) const;
-  void Exclude(absl::Time through, const char* reason);
+  void Exclude(const Exclusion& exclusion);
+  std::optional<Move> FindExcluded(const Context& context,
+                                   bool is_running) const;
   void AccountThrough(const Context& context, absl::Time time);
 
   TickPlan plan_;
@@ -112,7 +117,7 @@ class TickLedger {
   JobLoad load_;
   // Each tick up to this time has ended its run or has been reported.
   absl::Time accounted_through_;
-  Exclusion exclusion_;
+  std::vector<Exclusion> exclusions_;  // the oldest first
   // The due tick of a former schedule of which nothing else is known.
   JobDrop foreign_tick_;
 
