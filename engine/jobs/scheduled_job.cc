@@ -22,6 +22,22 @@ constexpr absl::Duration kInspectionInterval = absl::Minutes(1);
 // A standby that noticed an old step only at its grant would delay a failover.
 constexpr absl::Duration kClockCheckInterval = absl::Seconds(1);
 
+// Only a first record lets a later runner count these ticks, so the log may be
+// their only trace.
+void LogUnrecordedTicks(const JobOptions& job, absl::Time loaded_at,
+                        absl::Time now, JobPort& port) {
+  const JobDrop due = TickPlan(job.schedule, MissedTicks::kRunAll, "")
+                          .Between(loaded_at - job.delay(), now - job.delay());
+  if (due.count == 0) return;
+  port.Trace(
+      job.name,
+      absl::StrCat(
+          NameRun(due.first, 1),
+          due.count > 1 ? absl::StrCat(" (with ", due.count - 1, " more)") : "",
+          " did not start here, and may be missing from the history, "
+          "because this process has seen no record of the job"));
+}
+
 }  // namespace
 
 ScheduledJob::ScheduledJob(const JobTime& now, JobOptions options,
@@ -232,6 +248,8 @@ void ScheduledJob::Advance(const JobTime& now, JobPort& port) {
     state_ = State::kPaused;
     due_ = now.fast + pause_;
   }
+  if (has_ended() && !load_.known_record.has_value())
+    LogUnrecordedTicks(options_, load_.loaded_at, now.wall, port);
   if (NextDeadline() > now.fast) return;
   if (state_ == State::kStandby) {
     inspection_ = port.Submit(options_.name, GetRequest{.key = key()});
