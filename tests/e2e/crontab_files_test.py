@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The files of `crontab`: bad ones, private ones, pasted ones, and the mail that they order."""
 
+import datetime
 import email
 import email.policy
 import os
@@ -9,13 +10,14 @@ import re
 import signal
 import subprocess
 import sys
+import time
 import unittest
 import urllib.request
 
 sys.path.insert(0, os.getcwd())
 
-from tests.e2e.crontab_test import PROGRAM, CronTest  # noqa: E402
-from tests.released.survey import PATIENCE_S, await_true  # noqa: E402
+from tests.e2e.crontab_test import GATED, PROGRAM, CronTest  # noqa: E402
+from tests.released.survey import PATIENCE_S, Agent, await_true  # noqa: E402
 
 UNIT = pathlib.Path("tools/install/debian/cachalot-crontab.service")
 NAMELESS = "0 4 * * * true\n"
@@ -135,6 +137,102 @@ class BadFileTest(FolderTest):
     def test_a_start_fails_for_the_path_itself(self):
         for path in self.write("a", NAMELESS), self.home / "missing":
             self.assertEqual(self.spawn("crontab", path, "--format=user").wait(PATIENCE_S), 2)
+
+
+class AccountTest(FolderTest):
+    """What the log and the history say when the files or the agent come and go."""
+
+    def define(self, missed: str, rest: str = "") -> None:
+        self.write("a", f"HOME={self.home}\n# cachalot: {self.name} --missed {missed}\n"
+                        f"@every 100ms {GATED}\n{rest}")
+
+    def reload(self, crontab: subprocess.Popen[bytes]) -> None:
+        count = sum("reloaded the crontab" in line for line in self.lines("errors"))
+        crontab.send_signal(signal.SIGHUP)
+        self.await_message("reloaded the crontab", count + 1)
+
+    def pass_ticks(self) -> float:
+        end = time.time() + 0.3
+        await_true("three ticks", lambda: time.time() > end)
+        return end
+
+    def ticks(self) -> list[float]:
+        return [datetime.datetime.fromisoformat(tick).timestamp() for tick in self.lines("runs")]
+
+    def await_disabled(self) -> float:
+        """Returns the first tick that is dropped as disabled."""
+        job = self.await_job(lambda job: "disabled" in [drop["reason"] for drop in job["drops"]])
+        return min(datetime.datetime.fromisoformat(drop["first_tick"]).timestamp()
+                   for drop in job["drops"] if drop["reason"] == "disabled")
+
+    def test_a_file_that_a_start_has_refused_follows_missed(self) -> None:
+        (self.home / "go").touch()
+        self.define("all")
+        crontab = self.start()
+        self.await_lines("runs")
+        crontab.terminate()
+        crontab.wait(PATIENCE_S)
+        self.define("all", rest=NAMELESS)
+        crontab = self.start()
+        self.await_message("is refused")
+        self.reload(crontab)
+        refused_at = self.pass_ticks()
+        self.define("all")
+        self.reload(crontab)
+        await_true("a later tick", lambda: self.ticks()[-1] > refused_at)
+        self.assertTrue([tick for tick in self.ticks() if refused_at - 0.3 < tick < refused_at])
+        # From then on, the file is like any other.
+        self.write("a", "")
+        self.reload(crontab)
+        self.await_job(lambda job: job["state"] == "no-runner")
+        self.pass_ticks()
+        self.define("all")
+        self.reload(crontab)
+        self.assertGreater(self.await_disabled(), refused_at)
+
+    def remove_during_a_run(self, missed: str) -> None:
+        self.define(missed)
+        crontab = self.start()
+        self.await_lines("runs")
+        present_at = self.pass_ticks()
+        self.write("a", "")
+        self.reload(crontab)
+        absent_at = self.pass_ticks()
+        self.define(missed)
+        self.reload(crontab)
+        (self.home / "go").touch()
+        self.assertGreater(self.await_disabled(), present_at)
+        await_true("a later tick", lambda: self.ticks()[-1] > absent_at)
+        self.assertFalse([tick for tick in self.ticks() if absent_at - 0.3 < tick < absent_at])
+
+    def test_all_ticks_before_a_removal_run(self) -> None:
+        self.remove_during_a_run("all")
+        self.assertAlmostEqual(self.ticks()[2] - self.ticks()[0], 0.2, places=3)
+
+    def test_a_tick_before_a_removal_is_not_disabled(self) -> None:
+        self.remove_during_a_run("once")
+
+    def test_the_history_has_a_run_that_an_outage_has_ended(self) -> None:
+        self.agent = self.enterContext(Agent(PROGRAM, self.shared, "paused", "--state-dir="))
+        self.agent.await_grants()
+        self.define("once --ttl 3s")
+        self.start()
+        self.await_lines("runs")
+        self.agent.process.send_signal(signal.SIGSTOP)
+        # The runner logs this when it has given up writing the status.
+        self.await_message("did not start here")
+        self.agent.process.send_signal(signal.SIGCONT)
+        job = self.await_job(lambda job: job["forced_ends"])
+        self.assertEqual(job["forced_ends"][-1]["cause"], "lock-lost")
+
+    def test_a_stop_in_an_outage_logs_the_ticks_of_a_new_job(self) -> None:
+        self.define("once")
+        crontab = self.spawn("crontab", self.folder, "--format=user", agents=self.home / "none")
+        self.await_message("waiting: ")
+        self.pass_ticks()
+        crontab.terminate()
+        self.assertEqual(crontab.wait(PATIENCE_S), 143)
+        self.assertRegex("\n".join(self.lines("errors")), r"\(with \d+ more\) did not start here")
 
 
 class PastedTest(FolderTest):
