@@ -36,7 +36,7 @@ std::string DescribeRecovery(const AwaitedOrder& order) {
       "this founder has no log, but ",
       order.address.IsNone() ? "a peer"
                              : "the peer at " + order.address.ToString(),
-      " reports the earlier cluster ", cluster,
+      " has reported the earlier cluster ", cluster,
       ", so it will not bootstrap another: check that its volume is mounted. "
       "If a quorum is permanently lost, run `cachalot recover` at a survivor "
       "of that cluster that has a log, or else here");
