@@ -1,5 +1,6 @@
 #include "sim/judge/ordered_changes.h"
 
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -9,6 +10,17 @@
 #include "sim/checkers/complaint.h"
 
 namespace cachalot::sim {
+namespace {
+
+std::optional<Envelope> FindEnvelope(const Event& event) {
+  const auto* const frame = std::get_if<FrameReceived>(&event);
+  if (frame == nullptr) return std::nullopt;
+  absl::StatusOr<Envelope> envelope = Decode(frame->bytes);
+  if (!envelope.ok()) return std::nullopt;
+  return *std::move(envelope);
+}
+
+}  // namespace
 
 void OrderedChanges::Started(const World& world, HostId host) {
   const Node& node = *world.node(host);
@@ -29,9 +41,22 @@ void OrderedChanges::NoteOrders(const Node& node, const Event& event) {
   const Memory& memory = node.memory();
   const bool was_last = node.has_left() && (memory.is_over || memory.is_lost);
   if (was_last) standing_.erase(memory.cluster);
-  has_bootstrap_order_ |= was_last ||
-                          std::holds_alternative<RecoveryOrdered>(event) ||
-                          std::holds_alternative<InitOrdered>(event);
+  has_bootstrap_order_ |=
+      was_last || std::holds_alternative<RecoveryOrdered>(event);
+}
+
+// An order reaches the process that is given it, and then the processes that
+// hear from that one while it has no cluster. It still holds if founders that
+// are out of reach open a cluster meanwhile.
+void OrderedChanges::FollowOrder(const Node& node, const Event& event,
+                                 const std::optional<Envelope>& received,
+                                 Process& process) {
+  process.has_order |= std::holds_alternative<InitOrdered>(event) ||
+                       std::holds_alternative<RecoveryOrdered>(event) ||
+                       (received.has_value() && received->cluster.IsNone() &&
+                        ordered_ids_.contains(received->from));
+  if (node.client().has_session()) process.has_order = false;
+  if (process.has_order) ordered_ids_.insert(node.id());
 }
 
 void OrderedChanges::Stepped(const World& world, HostId host,
@@ -44,6 +69,11 @@ void OrderedChanges::Stepped(const World& world, HostId host,
   }
   NoteOrders(node, event);
   Process& process = processes_[host];
+  // A frame can make a process bootstrap in the step in which it arrives.
+  const std::optional<Envelope> received =
+      cluster.IsNone() || process.has_bootstrapped ? FindEnvelope(event)
+                                                   : std::nullopt;
+  FollowOrder(node, event, received, process);
   if (std::exchange(process.has_bootstrapped, false))
     CheckBootstrap(world, host);
   process.remembered = node.memory().cluster;
@@ -52,14 +82,11 @@ void OrderedChanges::Stepped(const World& world, HostId host,
                          node.consensus().commit() > LogIndex() &&
                          node.consensus().configuration().voters.size() > 1;
   if (!cluster.IsNone()) process.heard.clear();
-  const auto* const frame = std::get_if<FrameReceived>(&event);
-  if (frame == nullptr || !cluster.IsNone()) return;
-  const absl::StatusOr<Envelope> envelope = Decode(frame->bytes);
-  if (!envelope.ok()) return;
+  if (!received.has_value() || !cluster.IsNone()) return;
   // A founder cannot tell whether a bootstrap that it agreed to has succeeded.
-  const PastCluster* const past = node.memory().FindPast(envelope->cluster);
-  if (past == nullptr || *past == PastCluster{.cluster = envelope->cluster})
-    process.heard.insert(envelope->cluster);
+  const PastCluster* const past = node.memory().FindPast(received->cluster);
+  if (past == nullptr || *past == PastCluster{.cluster = received->cluster})
+    process.heard.insert(received->cluster);
 }
 
 void OrderedChanges::Observed(const World& world, HostId host,
@@ -83,7 +110,7 @@ void OrderedChanges::CheckBootstrap(const World& world, HostId host) {
                           earlier));
     }
   }
-  if (options.await_init && process.remembered.IsNone() &&
+  if (options.await_init && process.remembered.IsNone() && !process.has_order &&
       !has_bootstrap_order_)
     judge_.Complain(world, host, "bootstraps without `init`");
 }

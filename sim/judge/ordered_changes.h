@@ -2,8 +2,10 @@
 #define SIM_JUDGE_ORDERED_CHANGES_H_
 
 #include <map>
+#include <optional>
 #include <set>
 
+#include "engine/wire/message.h"
 #include "sim/judge/judge.h"
 #include "sim/world/world.h"
 
@@ -30,11 +32,14 @@ class OrderedChanges : public Watcher {
     std::set<ClusterId> heard;
     ClusterId remembered;
     bool has_bootstrapped = false;  // in the current step
+    bool has_order = false;         // to bootstrap, until it has a session
     bool has_vote = false;
     bool shares_votes = false;  // with other voters, in a stored log
   };
 
   void NoteOrders(const Node& node, const Event& event);
+  void FollowOrder(const Node& node, const Event& event,
+                   const std::optional<Envelope>& received, Process& process);
   void CheckBootstrap(const World& world, HostId host);
   void CheckDissolution(const World& world, HostId host,
                         const ClusterDissolved& dissolved);
@@ -45,7 +50,9 @@ class OrderedChanges : public Watcher {
   // concerned since.
   std::set<ClusterId> opened_;
   std::set<ClusterId> standing_;
-  // Since the last cluster opened.
+  // Every id under which a process has had Process::has_order.
+  std::set<NodeId> ordered_ids_;
+  // A restore, a recovery or the last `leave`, since the last cluster opened.
   bool has_bootstrap_order_ = false;
 };
 
