@@ -200,7 +200,7 @@ Crontab Crontab::Parse(absl::string_view text, CrontabFormat format) {
     const std::optional<AssignmentText> set = ParseAssignment(line);
     Variable variable = {.line = ++number};
     if (set.has_value()) {
-      variable.name = std::string(set->name);
+      variable.name = std::string{set->name};
       variable.value = std::string(Unquote(set->value));
     }
     if (!IsPlainLine(line)) {

@@ -111,7 +111,7 @@ std::vector<std::string> ReadJobsOfFile(const std::string& file,
                                         const JobSet::FlagParser& parse_flags,
                                         size_t other_jobs, JobSet& set) {
   const absl::StatusOr<std::string> text = ReadCrontab(file, format);
-  if (!text.ok()) return {std::string(text.status().message())};
+  if (!text.ok()) return {std::string{text.status().message()}};
   Crontab crontab = Crontab::Parse(*text, format);
   if (const size_t count = other_jobs + crontab.jobs.size();
       count > JobSet::kJobsMax) {
