@@ -27,22 +27,32 @@ std::vector<Configuration> FindBindingVoters(const Evidence& evidence,
 std::vector<Configuration> FindKnownVoters(const Evidence& evidence,
                                            const World& world,
                                            ClusterId cluster) {
+  const ClusterRecord& record = evidence.clusters.at(cluster);
+  const bool has_committed = record.log.last() != LogIndex();
   std::vector<Configuration> known;
+  // A learner may have a change of voters that the voters have missed. It never
+  // stands for election, so that configuration helps nobody.
+  const auto add = [&](NodeId id, const Configuration& configuration) {
+    if (!has_committed || configuration.Contains(id) ||
+        record.configurations.last().Contains(id)) {
+      known.push_back(configuration);
+    }
+  };
   for (const HostId host : world.hosts()) {
     const Node* const node = world.node(host);
     if (node != nullptr) {
       if (node->identity().cluster == cluster) {
-        known.push_back(node->consensus().configuration());
+        add(node->id(), node->consensus().configuration());
       }
       continue;
     }
     // It will know what its disk says when it comes back.
     const std::optional<SavedState> kept = world.disk(host).Kept();
     if (kept.has_value() && kept->identity.cluster == cluster) {
-      known.push_back(LastConfiguration(*kept));
+      add(kept->identity.node, LastConfiguration(*kept));
     }
   }
-  if (evidence.clusters.at(cluster).log.last() == LogIndex()) return known;
+  if (!has_committed) return known;
   // A node with an older configuration lacks a committed entry, and cannot
   // lead.
   const std::vector<Configuration> binding =
