@@ -5,7 +5,6 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
-#include "engine/base/in_place.h"
 
 namespace cachalot {
 
@@ -32,19 +31,20 @@ Lane* CallTable::LaneOf(const NodeCall& call) {
   return ResourceOfCall(call) == Resource::kReads ? &read_lane_ : &upkeep_lane_;
 }
 
-RequestId CallTable::Add(NodeCall&& added, Request&& body, RequestId after) {
+RequestId CallTable::Add(NodeCall&& added, Request&& body, AgentOutbox& outbox,
+                         RequestId after) {
   const RequestId request(++added_);
   NodeCall& call =
       calls_.emplace_hint(calls_.end(), request, std::move(added))->second;
   if (call.kind == NodeCall::Kind::kAcquire && call.terms.attempt != 0) {
     copies_[{call.terms.holder, call.terms.attempt}].push_back(request);
   }
-  Submit(call.asked_at, request, call, std::move(body), after);
+  Submit(call.asked_at, request, call, std::move(body), after, outbox);
   return request;
 }
 
 void CallTable::Submit(FastInstant now, RequestId request, NodeCall& call,
-                       Request&& body, RequestId after) {
+                       Request&& body, RequestId after, AgentOutbox& outbox) {
   const uint64_t caller = call.terms.client.caller;
   Lane* const lane = LaneOf(call);
   call.is_queued =
@@ -56,9 +56,7 @@ void CallTable::Submit(FastInstant now, RequestId request, NodeCall& call,
     lane->Enqueue(caller, {request, std::move(body)});
   } else {
     if (lane != nullptr) lane->Open(caller);
-    output_.submissions.emplace_back(InPlace([&] {
-      return RequestSubmitted{request, std::move(body)};
-    }));
+    outbox.Submit(request, std::move(body));
   }
 }
 
@@ -69,9 +67,9 @@ std::vector<RequestSubmitted> CallTable::TakeDeferred(RequestId request) {
 }
 
 void CallTable::Resume(FastInstant now, RequestSubmitted&& deferred,
-                       RequestId after) {
+                       RequestId after, AgentOutbox& outbox) {
   Submit(now, deferred.request, at(deferred.request), std::move(deferred.body),
-         after);
+         after, outbox);
 }
 
 // The answers to reads share a connection with those to renewals, and their
@@ -111,12 +109,12 @@ NodeCall CallTable::Take(RequestId request, const Answer& answer) {
   return call;
 }
 
-void CallTable::Withdraw(RequestId request) {
+void CallTable::Withdraw(RequestId request, AgentOutbox& outbox) {
   NodeCall& call = at(request);
   detached_.erase(
       {std::exchange(call.withdraw_at, FastInstant::Never()), request});
   if (!std::exchange(call.is_withdrawn, true)) {
-    output_.withdrawals.push_back(request);
+    outbox.Add(RequestWithdrawn{request});
   }
 }
 
@@ -138,9 +136,9 @@ RequestId CallTable::NextLate(FastInstant now) {
   return {};
 }
 
-void CallTable::OnTime(FastInstant now) {
+void CallTable::OnTime(FastInstant now, AgentOutbox& outbox) {
   while (!detached_.empty() && detached_.begin()->first <= now) {
-    Withdraw(detached_.begin()->second);
+    Withdraw(detached_.begin()->second, outbox);
   }
   for (Lane* const lane : {&upkeep_lane_, &read_lane_}) {
     while (std::optional<RequestSubmitted> next = lane->OpenNext()) {
@@ -150,7 +148,7 @@ void CallTable::OnTime(FastInstant now) {
         continue;
       }
       call->second.is_queued = false;
-      output_.submissions.push_back(*std::move(next));
+      outbox.Submit(next->request, std::move(next->body));
     }
   }
   if (!upkeep_lane_.has_queue() && !read_lane_.has_queue()) queue_ends_.clear();

@@ -16,9 +16,9 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "engine/agent/agent_outbox.h"
 #include "engine/agent/grant_terms.h"
 #include "engine/agent/lane.h"
-#include "engine/agent/replies.h"
 #include "engine/agent/shares.h"
 #include "engine/base/recycling_map.h"
 #include "engine/types/event.h"
@@ -89,13 +89,6 @@ Resource ResourceOfCall(const NodeCall& call);
 // once, and the others when their lane has room.
 class CallTable {
  public:
-  // What the driver must hand to the node, each list in order. To be moved
-  // from, and cleared.
-  struct Output {
-    std::vector<RequestSubmitted> submissions;
-    std::vector<RequestId> withdrawals;  // after the submissions
-  };
-
   CallTable(const AgentLimits& limits, absl::Duration queue_timeout)
       : queue_timeout_(queue_timeout),
         upkeep_lane_(limits.upkeep_open),
@@ -103,15 +96,17 @@ class CallTable {
         read_lane_(std::min(kReadsOpenMin, limits.reads_open)) {}
 
   // With `after`, the call is deferred until that one has been answered.
-  RequestId Add(NodeCall&& call, Request&& body, RequestId after = {});
+  RequestId Add(NodeCall&& call, Request&& body, AgentOutbox& outbox,
+                RequestId after = {});
   // The calls that were deferred until the answer to `request`, in order. Each
   // must be resumed or taken.
   std::vector<RequestSubmitted> TakeDeferred(RequestId request);
-  void Resume(FastInstant now, RequestSubmitted&& deferred, RequestId after);
+  void Resume(FastInstant now, RequestSubmitted&& deferred, RequestId after,
+              AgentOutbox& outbox);
   // REQUIRES: there is one, for these four.
   NodeCall Take(RequestId request, const Answer& answer);
   NodeCall& at(RequestId request) { return calls_.at(request); }
-  void Withdraw(RequestId request);
+  void Withdraw(RequestId request, AgentOutbox& outbox);
   // Nobody awaits this acquire any more, so it is withdrawn at `until`.
   void Detach(RequestId request, FastInstant until);
 
@@ -119,9 +114,8 @@ class CallTable {
   // it is taken.
   RequestId NextLate(FastInstant now);
   // Submits and withdraws what is due.
-  void OnTime(FastInstant now);
+  void OnTime(FastInstant now, AgentOutbox& outbox);
   FastInstant NextDeadline() const;
-  Output& output() { return output_; }
 
   // Null if there is none.
   const NodeCall* Find(RequestId request) const;
@@ -145,7 +139,7 @@ class CallTable {
   static constexpr size_t kReadsOpenMin = 16;
 
   void Submit(FastInstant now, RequestId request, NodeCall& call,
-              Request&& body, RequestId after);
+              Request&& body, RequestId after, AgentOutbox& outbox);
   void AdaptReadWindow(const Answer& answer);
   // Null for a wait.
   Lane* LaneOf(const NodeCall& call);
@@ -164,7 +158,6 @@ class CallTable {
       copies_;
   absl::btree_set<std::pair<FastInstant, RequestId>> detached_;
   std::map<RequestId, std::vector<RequestSubmitted>> deferred_;
-  Output output_;
 };
 
 }  // namespace cachalot

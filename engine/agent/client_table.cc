@@ -26,7 +26,8 @@ const ClientConnection* ClientTable::Find(ConnectionId id) const {
   return found == clients_.end() ? nullptr : &found->second;
 }
 
-void ClientTable::Settle(ClientConnection& client, Shares& shares) {
+void ClientTable::Settle(ClientConnection& client, Shares& shares,
+                         AgentOutbox& outbox) {
   if (client.identity.is_embedder) return;
   const bool is_in_use = client.is_in_use();
   if (is_in_use != (client.charged > 0)) {
@@ -40,8 +41,9 @@ void ClientTable::Settle(ClientConnection& client, Shares& shares) {
   }
   if (client.is_open || is_in_use || client.calls > 0) return;
   SweepAt(client, SlowInstant::Never());
-  forgotten_.push_back(client.id);
-  clients_.erase(forgotten_.back());
+  const ConnectionId id = client.id;
+  clients_.erase(id);
+  outbox.Add(ForgetClient{id});
 }
 
 void ClientTable::SweepAt(ClientConnection& client, SlowInstant at) {

@@ -9,7 +9,8 @@
 #include <vector>
 
 #include "absl/container/btree_set.h"
-#include "engine/agent/custody.h"
+#include "engine/agent/agent_outbox.h"
+#include "engine/agent/grant_terms.h"
 #include "engine/agent/shares.h"
 #include "engine/base/chunked_map.h"
 #include "engine/base/shared_bytes.h"
@@ -75,9 +76,7 @@ class ClientTable {
   }
   // To be called after a change of `client`. Charges its descriptors while it
   // waits or is bound to a lock, and removes it if it is of no more use.
-  void Settle(ClientConnection& client, Shares& shares);
-  // The connections that were removed. To be cleared.
-  std::vector<ConnectionId>& forgotten() { return forgotten_; }
+  void Settle(ClientConnection& client, Shares& shares, AgentOutbox& outbox);
 
   // Never() cancels the sweep.
   void SweepAt(ClientConnection& client, SlowInstant at);
@@ -90,7 +89,6 @@ class ClientTable {
 
   std::map<ConnectionId, ClientConnection> clients_;
   absl::btree_set<std::pair<SlowInstant, ConnectionId>> sweeps_;
-  std::vector<ConnectionId> forgotten_;
 };
 
 }  // namespace cachalot

@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
+#include "engine/base/overloaded.h"
 #include "engine/client/client.h"
 #include "engine/types/features.h"
 
@@ -59,6 +60,44 @@ Custodian::Custodian(Custodian&& other) noexcept = default;
 Custodian& Custodian::operator=(Custodian&& other) noexcept = default;
 Custodian::~Custodian() = default;
 
+AgentActions Custodian::Step(const Now& now, AgentEvent&& event,
+                             AgentActions spare) {
+  spare.clear();
+  outbox_.Swap(spare);
+  std::visit(
+      Overloaded{
+          [&](TurnEnded) { OnTime(now); },
+          [&](ClientConnected& e) {
+            OnConnected(now, e.connection, e.identity,
+                        std::move(e.description));
+          },
+          [&](LifelineReceived e) { OnLifeline(e.connection); },
+          [&](ProxyDetected e) {
+            clients_.Find(e.connection)->is_direct = false;
+          },
+          [&](RequestReceived& e) {
+            OnRequest(now, e.connection, std::move(e.request));
+          },
+          [&](ClientHeard e) { OnHeard(now, e.connection, e.greets); },
+          [&](ClientDisconnected e) { OnDisconnected(now, e.connection); },
+          [&](ClientDied e) { OnDied(now, e.connection); },
+          [&](AccessChanged e) { trusts_local_users_ = e.trusts_local_users; },
+          [&](ProgressReported e) { OnProgress(now, e.token, e.has_progress); },
+          [&](ValidityUnread e) {
+            if (leave_.has_value()) leave_->awaited.erase(e.token);
+          },
+          [&](LeaveBegun e) { BeginLeave(now, e.terms); },
+          [&](AnswerRequest& e) {
+            OnAnswer(now, e.request, std::move(e.answer));
+          },
+          [&](NotifyHolder& e) { OnNotice(now, e); },
+          [&](AnnounceSession& e) { OnSession(now, e); },
+          [&](LeaveRefused&) { leave_.reset(); }},
+      event);
+  outbox_.Swap(spare);
+  return spare;
+}
+
 // --- Connections -------------------------------------------------------------
 
 void Custodian::OnConnected(const Now& now, ConnectionId id,
@@ -84,7 +123,7 @@ void Custodian::OnDisconnected(const Now& now, ConnectionId id) {
   board_.OnDisconnected(id);
   for (const auto& [number, request] : client.waits) {
     if (calls_.at(request).terms.attempt == 0) {
-      calls_.Withdraw(request);
+      calls_.Withdraw(request, outbox_);
     } else {
       calls_.Detach(request, now.fast + kReconnectGrace);
     }
@@ -93,7 +132,7 @@ void Custodian::OnDisconnected(const Now& now, ConnectionId id) {
     clients_.SweepAt(client, now.slow);
     lapsed_.ScheduleAll(id, now.fast);
   }
-  clients_.Settle(client, shares_);
+  clients_.Settle(client, shares_, outbox_);
 }
 
 void Custodian::OnDied(const Now& now, ConnectionId id) {
@@ -101,9 +140,10 @@ void Custodian::OnDied(const Now& now, ConnectionId id) {
   if (client == nullptr) return;
   CHECK(!client->is_open) << "connection " << id;
   client->is_dead = true;
-  for (const auto& [number, request] : client->waits) calls_.Withdraw(request);
+  for (const auto& [number, request] : client->waits)
+    calls_.Withdraw(request, outbox_);
   for (const auto& [request, none] : client->background)
-    calls_.Withdraw(request);
+    calls_.Withdraw(request, outbox_);
   clients_.SweepAt(*client, now.slow);
   lapsed_.ScheduleAll(id, now.fast);
 }
@@ -161,7 +201,7 @@ void Custodian::Sweep(const Now& now, ConnectionId id) {
     if (due <= now.slow) GiveBack(now, client.swept);
   }
   --client.calls;
-  clients_.Settle(client, shares_);
+  clients_.Settle(client, shares_, outbox_);
 }
 
 SlowInstant Custodian::PrepareGiveBack(const Now& now, Custody& custody) {
@@ -194,7 +234,8 @@ RequestId Custodian::Begin(Call&& call, Request&& body, RequestId after) {
   const uint64_t id = call.to.id;
   if (is_wait) silence_.OnWait(call, client);
   ClientConnection* const watched = clients_.Find(call.lifeline);
-  const RequestId request = calls_.Add(std::move(call), std::move(body), after);
+  const RequestId request =
+      calls_.Add(std::move(call), std::move(body), outbox_, after);
   if (watched != nullptr) watched->background.TryEmplace(request);
   if (client == nullptr) return request;
   ++client->calls;
@@ -226,8 +267,8 @@ void Custodian::CountOwner(const std::string& key, const std::string& owner,
 
 void Custodian::Move(const Now& now, Call&& call) {
   if (leave_.has_value()) {
-    return replies_.Refuse(call.to, Outcome::kLeaving,
-                           "this member is leaving the cluster");
+    return outbox_.Refuse(call.to, Outcome::kLeaving,
+                          "this member is leaving the cluster");
   }
   call.asked_at = now.fast;
   if (call.terms.ttl == absl::ZeroDuration()) {
@@ -313,7 +354,7 @@ void Custodian::Refuse(const Now& now, Call& call, Answer&& answer) {
                  .text = answer.text,
                  .idempotency_key = std::exchange(call.background_key, "")});
   }
-  replies_.Send(call.to, std::move(answer));
+  outbox_.Send(call.to, std::move(answer));
 }
 
 // The grant of a client that is not listening is undone, unless a retry fetches
@@ -388,7 +429,7 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
     case Kind::kFindLapsed:
     case Kind::kRelease:
       OnLapsedAnswer(now, request, call, answer);
-      replies_.Send(call.to, std::move(answer));
+      outbox_.Send(call.to, std::move(answer));
       break;
     case Kind::kFindTtl:
     case Kind::kLocate:
@@ -407,17 +448,17 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
       [[fallthrough]];
     case Kind::kWatch:
     case Kind::kOther:
-      replies_.Send(call.to, std::move(answer));
+      outbox_.Send(call.to, std::move(answer));
       break;
   }
 
   if (ClientConnection* const watched = clients_.Find(lifeline)) {
     watched->background.Erase(request);
-    clients_.Settle(*watched, shares_);
+    clients_.Settle(*watched, shares_, outbox_);
   }
   if (client == nullptr) return;
   --client->calls;
-  clients_.Settle(*client, shares_);
+  clients_.Settle(*client, shares_, outbox_);
 }
 
 void Custodian::AnswerLate(const Now& now, RequestId request) {
@@ -429,9 +470,9 @@ void Custodian::AnswerLate(const Now& now, RequestId request) {
          .text = "the request timed out behind other requests of this client"});
   }
   // It stays in its lane, because nothing else would free the lock.
-  replies_.Refuse(std::exchange(call.to, {}), Outcome::kUnknown,
-                  "the release is queued behind other requests of this client, "
-                  "and will still be sent");
+  outbox_.Refuse(std::exchange(call.to, {}), Outcome::kUnknown,
+                 "the release is queued behind other requests of this client, "
+                 "and will still be sent");
 }
 
 void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
@@ -468,7 +509,7 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
 
   ClientConnection* const client = clients_.Find(call.connection);
   if (!is_move && (call.is_withdrawn || call.to.connection == ConnectionId())) {
-    replies_.Refuse(call.to, Outcome::kWithdrawn, "");
+    outbox_.Refuse(call.to, Outcome::kWithdrawn, "");
     const bool is_dead = client != nullptr && client->is_dead &&
                          terms.binding == Binding::kConnection;
     return is_dead ? GiveBack(now, token) : KeepUnclaimed(now, call, custody);
@@ -488,7 +529,7 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
   } else if (terms.holder != 0) {
     ReplyHeld(now, call.to, std::move(answer), custody);
   } else {
-    replies_.Send(call.to, std::move(answer));
+    outbox_.Send(call.to, std::move(answer));
   }
   if (leave_.has_value()) TellOfLeaving(now, *grants_.Find(token));
 }
@@ -509,8 +550,7 @@ void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
     if (outcome != Outcome::kOk)
       return grants_.RetryRenewal(*custody, now.fast);
     custody->has_progress = false;
-    if (custody->is_embedded())
-      NotifyEmbedder(*custody, Belief::kHeld).lease_moved = true;
+    if (custody->is_embedded()) NotifyEmbedder(*custody, Belief::kHeld);
     return grants_.ScheduleRenewal(*custody, call.asked_at);
   }
   // A renewal by the holder saves that of the member, unless it is shorter.
@@ -523,15 +563,15 @@ void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
     if (call.to.connection == ConnectionId()) return;
     if (custody == nullptr ||
         (!custody->is_at_node() && !custody->is_revoked()))
-      return replies_.Send(call.to, LockNotHere());
+      return outbox_.Send(call.to, LockNotHere());
     return ReplyPromise(now, call.to, *custody, /*tells_revocation=*/true);
   }
   if (custody != nullptr && custody->is_revoked()) {
-    return replies_.Send(call.to, LockRevoked(*custody, Outcome::kNotHeld));
+    return outbox_.Send(call.to, LockRevoked(*custody, Outcome::kNotHeld));
   }
   if (call.terms.holder == 0 ||
       (outcome != Outcome::kOk && outcome != Outcome::kNotHeld)) {
-    return replies_.Send(call.to, std::move(answer));
+    return outbox_.Send(call.to, std::move(answer));
   }
   if (custody != nullptr && outcome == Outcome::kOk) {
     if (call.shared != nullptr) return ReplyShared(now, call, answer, *custody);
@@ -539,22 +579,22 @@ void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
   }
   // A move is followed by the shared renewal again, so a stale one could take
   // the anchor from its holder without end.
-  if (call.shared != nullptr) return replies_.Send(call.to, LockNotHere());
+  if (call.shared != nullptr) return outbox_.Send(call.to, LockNotHere());
   // It may have moved away, or this member's session may have ended.
   Move(now, std::move(call));
 }
 
 void Custodian::OnRead(const Now& now, Call&& call, Answer&& answer) {
   if (answer.outcome == Outcome::kOk && answer.locks.empty()) {
-    return replies_.Refuse(call.to, Outcome::kNotHeld,
-                           "the lock is not held under this token");
+    return outbox_.Refuse(call.to, Outcome::kNotHeld,
+                          "the lock is not held under this token");
   }
   if (answer.outcome != Outcome::kOk || call.kind == Kind::kVerify) {
-    return replies_.Send(call.to, std::move(answer));
+    return outbox_.Send(call.to, std::move(answer));
   }
   const absl::Duration ttl = answer.locks.front().portable_ttl;
-  if (ttl == absl::ZeroDuration()) return replies_.Send(call.to, LockNotHeld());
-  if (call.kind == Kind::kLocate) return replies_.Send(call.to, LockNotHere());
+  if (ttl == absl::ZeroDuration()) return outbox_.Send(call.to, LockNotHeld());
+  if (call.kind == Kind::kLocate) return outbox_.Send(call.to, LockNotHere());
   call.terms.ttl = ttl;
   Move(now, std::move(call));
 }
@@ -577,13 +617,13 @@ void Custodian::Report(const Custody& custody, Belief belief, LossReason reason,
                        const std::string& text) {
   // The embedder logs its own notices.
   if (custody.is_embedded() || IsAnchor(custody.key)) return;
-  changes_.push_back(
-      {custody.key, custody.owner, custody.token, belief, reason, text});
+  outbox_.Add(LogChange{custody.key, custody.owner, custody.token, belief,
+                        reason, text});
 }
 
 void Custodian::ReplyHeld(const Now& now, const ReplyTo& to, Answer&& answer,
                           Custody& custody) {
-  replies_.Send(
+  outbox_.Send(
       to, {.answer = std::move(answer),
            .belief = grants_.Promise(now, custody),
            .is_portable = custody.is_portable(),
@@ -595,18 +635,18 @@ void Custodian::ReplyPromise(const Now& now, const ReplyTo& to,
   const absl::Duration left = grants_.Promise(now, custody);
   if (left == absl::ZeroDuration()) {
     if (custody.is_revoked()) {
-      return replies_.Send(
+      return outbox_.Send(
           to, LockNotHeld(custody.revocation, custody.revocation_text));
     }
-    return replies_.Send(to, custody.is_portable()
-                                 ? LockNotHere()
-                                 : LockNotHeld(LossReason::kExpired));
+    return outbox_.Send(to, custody.is_portable()
+                                ? LockNotHere()
+                                : LockNotHeld(LossReason::kExpired));
   }
   AgentReply reply = tells_revocation && custody.is_revoked()
                          ? LockRevoked(custody, Outcome::kOk)
                          : AgentReply{.answer = {.outcome = Outcome::kOk}};
   reply.belief = left;
-  replies_.Send(to, std::move(reply));
+  outbox_.Send(to, std::move(reply));
 }
 
 ConnectionId Custodian::BindingOf(const Custody& custody) const {
@@ -629,11 +669,11 @@ void Custodian::Bind(Custody& custody, ConnectionId id) {
   custody.is_reclaimed = false;
   if (ClientConnection* const client = clients_.Find(id)) {
     client->bound.TryEmplace(custody.token);
-    clients_.Settle(*client, shares_);
+    clients_.Settle(*client, shares_, outbox_);
   }
   if (ClientConnection* const client = clients_.Find(before)) {
     client->bound.Erase(custody.token);
-    clients_.Settle(*client, shares_);
+    clients_.Settle(*client, shares_, outbox_);
   }
 }
 
@@ -686,15 +726,15 @@ void Custodian::RenewNow(const Now& now, const Custody& custody) {
                           custody.renew_until == FastInstant::Never()});
 }
 
-NotifyHolder& Custodian::NotifyEmbedder(const Custody& custody, Belief belief,
-                                        LossReason reason,
-                                        const std::string& text) {
-  return std::get<NotifyHolder>(for_embedder().emplace_back(
-      NotifyHolder{.token = custody.token,
-                   .belief = belief,
-                   .reason = reason,
-                   .text = text,
-                   .lease_end = custody.lease_end}));
+void Custodian::NotifyEmbedder(const Custody& custody, Belief belief,
+                               LossReason reason, const std::string& text) {
+  NotifyHolder notice = {.token = custody.token,
+                         .belief = belief,
+                         .reason = reason,
+                         .text = text,
+                         .lease_end = custody.lease_end};
+  notice.lease_moved = belief == Belief::kHeld;
+  outbox_.Notify(std::move(notice));
 }
 
 // The holder keeps what it was promised, and is promised no more.
@@ -749,7 +789,7 @@ Custody Custodian::Drop(const Now& now, FencingToken token, LossReason reason,
   const AgentReply news =
       reason == LossReason::kNone ? LockNotHere() : LockNotHeld(reason, text);
   if (is_news) board_.Post(now.fast, custody, news);
-  for (const ReplyTo& to : watchers) replies_.Send(to, AgentReply(news));
+  for (const ReplyTo& to : watchers) outbox_.Send(to, AgentReply(news));
   return custody;
 }
 
@@ -821,7 +861,7 @@ void Custodian::Learn(const Now& now, Custody& custody,
     if (notice.reason != LossReason::kNone) {
       Revoke(now, custody, notice.reason, notice.text);
     } else if (custody.is_embedded()) {
-      for_embedder().emplace_back(notice);
+      outbox_.Notify(NotifyHolder(notice));
     } else if (notice.is_wanted) {
       // The next renewal of this anchor tells its holder of a revocation.
       board_.Post(now.fast, custody, LockNotHere());
@@ -860,7 +900,7 @@ void Custodian::Learn(const Now& now, Custody& custody,
   }
 }
 
-void Custodian::OnSession(const AnnounceSession& session) {
+void Custodian::OnSession(const Now& now, const AnnounceSession& session) {
   features_ = session.features;
   grants_.OnSession(session);
   if (session.session == SessionId()) return;
@@ -870,7 +910,7 @@ void Custodian::OnSession(const AnnounceSession& session) {
   for (const FencingToken token : grants_.ListTokens()) {
     Custody* const lock = grants_.Find(token);
     if (lock == nullptr || lock->is_at_node() || lock->is_attached()) continue;
-    Learn(last_time_, *lock,
+    Learn(now, *lock,
           {.token = token,
            .belief = Belief::kLost,
            .reason = LossReason::kDissolved});
@@ -943,22 +983,22 @@ void Custodian::OnTime(const Now& now) {
   last_time_ = now;
   for (RequestId late; (late = calls_.NextLate(now.fast)) != RequestId();)
     AnswerLate(now, late);
-  calls_.OnTime(now.fast);
+  calls_.OnTime(now.fast, outbox_);
   for (const RequestId request :
        silence_.OnTime(now.fast, calls_, clients_, board_)) {
     // A client that was only paused retries after this answer.
     ReplyTo& to = calls_.at(request).to;
-    replies_.Refuse(to, Outcome::kUnavailable,
-                    "the wait has ended, because this client has sent nothing "
-                    "for its lease; retry it");
+    outbox_.Refuse(to, Outcome::kUnavailable,
+                   "the wait has ended, because this client has sent nothing "
+                   "for its lease; retry it");
     to.connection = ConnectionId();
-    calls_.Withdraw(request);
+    calls_.Withdraw(request, outbox_);
   }
   for (size_t i = 0; i < options_.limits.grants_per_turn; ++i) {
     Custody* const custody = grants_.TakeRenewalDue(now.fast);
     if (custody == nullptr) break;
     if (custody->is_embedded()) {
-      for_embedder().emplace_back(RenewalDue{custody->token});
+      outbox_.Add(TellEmbedder{RenewalDue{custody->token}});
     } else if (IsAttached(*custody)) {
       RenewNow(now, *custody);
     }
@@ -976,15 +1016,7 @@ void Custodian::OnTime(const Now& now) {
   for (const ConnectionId id : clients_.ListSweepsDue(now.slow)) Sweep(now, id);
   LookUpLapsed(now);
   if (leave_.has_value() && leave_->by <= now.fast) RevokeUnreleased(now);
-  board_.OnTime(now.fast, replies_);
-}
-
-void Custodian::ClearOutputs() {
-  output() = {};
-  changes().clear();
-  replies().clear();
-  for_embedder().clear();
-  forgotten().clear();
+  board_.OnTime(now.fast, outbox_);
 }
 
 // Keeps them from being renewed at another member. The answers make room in the

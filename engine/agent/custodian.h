@@ -11,6 +11,9 @@
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
+#include "engine/agent/agent_action.h"
+#include "engine/agent/agent_event.h"
+#include "engine/agent/agent_outbox.h"
 #include "engine/agent/call_table.h"
 #include "engine/agent/client_request.h"
 #include "engine/agent/client_table.h"
@@ -38,24 +41,12 @@ struct CustodianOptions {
   SharedBytes embedder;  // its AcquireRequest::client
 };
 
-// A change of a client's lock, for the log.
-struct CustodyChange {
-  std::string key;
-  std::string owner;
-  FencingToken token;
-  Belief belief = Belief::kLost;
-  LossReason reason = LossReason::kNone;
-  std::string text;
-};
-
 // A member's side of the contract with its clients (tools/docs/contract.md):
 // it turns their requests into requests to the node, promises them time, renews
 // their locks, and releases those of clients that are gone. The program that
 // embeds the member is the client kEmbedder. README.md has the rules.
 //
-// It does no I/O and reads no clock. After each batch of events, the driver
-// calls OnTime() and carries out what the outputs hold. `now` must have been
-// read after the requests so far have arrived. A copyable value.
+// It does no I/O and reads no clock.
 class Custodian {
  public:
   // How long a wait with an idempotency key keeps its place without a client.
@@ -67,65 +58,14 @@ class Custodian {
   Custodian& operator=(Custodian&& other) noexcept;
   ~Custodian();
 
-  // --- Clients ---------------------------------------------------------------
-
-  void OnConnected(const Now& now, ConnectionId id,
-                   const ClientIdentity& identity, SharedBytes description);
-  // The driver will report the death of this connection's program.
-  void OnLifeline(ConnectionId id);
-  // The process at the other end of this local connection may be a proxy.
-  void OnProxied(ConnectionId id) { clients_.Find(id)->is_direct = false; }
-  // The driver has applied the access rules.
-  // REQUIRES: !request.is_for_driver().
-  void OnRequest(const Now& now, ConnectionId id, ClientRequest&& request);
-  // The driver answers a request of this client itself. See
-  // ClientConnection::greets.
-  void OnHeard(const Now& now, ConnectionId id, bool greets);
-  void OnDisconnected(const Now& now, ConnectionId id);
-  // The program is proven dead. REQUIRES: OnDisconnected().
-  void OnDied(const Now& now, ConnectionId id);
-  void set_trusts_local_users(bool trusts) { trusts_local_users_ = trusts; }
-
-  // Only the embedder knows these two facts.
-
-  // Its answer to RenewalDue: whether the holder has worked since the last one.
-  void OnProgress(const Now& now, FencingToken token, bool has_progress);
-  // The holder of this revoked grant has never read its validity, so the member
-  // need not wait for it.
-  void OnUnread(FencingToken token) {
-    if (leave_.has_value()) leave_->awaited.erase(token);
-  }
-
-  // --- The node --------------------------------------------------------------
-
-  void OnAnswer(const Now& now, RequestId request, Answer&& answer);
-  void OnNotice(const Now& now, const NotifyHolder& notice);
-  void OnSession(const AnnounceSession& session);
-
-  struct LeaveTerms {
-    LossReason reason = LossReason::kLeft;  // that the holders are told
-    bool hands_over = false;  // portable grants stay with their holders
-    // The process ends, and the embedder's locks with it.
-    bool ends_embedder = false;
-  };
-  // The member is to leave, once MayLeave().
-  void BeginLeave(const Now& now, const LeaveTerms& terms);
-  bool MayLeave(const Now& now) const;
-  // The node has refused to leave.
-  void Stay() { leave_.reset(); }
-
-  void OnTime(const Now& now);
+  // Handles `event`, and returns what the driver is to do. `now` must have been
+  // read after the requests so far have arrived. A driver may pass the result
+  // of an earlier step as `spare`, whose memory is then used again.
+  [[nodiscard]] AgentActions Step(const Now& now, AgentEvent&& event,
+                                  AgentActions spare = {});
+  // When TurnEnded is due, if no other event comes first.
   Deadline NextDeadline() const;
-
-  // --- Outputs ---------------------------------------------------------------
-
-  CallTable::Output& output() { return calls_.output(); }
-  std::vector<CustodyChange>& changes() { return changes_; }
-  std::vector<SendReply>& replies() { return replies_.ready(); }
-  std::vector<EmbedderEvent>& for_embedder() { return replies_.for_embedder(); }
-  // Closed connections whose program's death no longer matters.
-  std::vector<ConnectionId>& forgotten() { return clients_.forgotten(); }
-  void ClearOutputs();
+  bool MayLeave(const Now& now) const;
 
   // --- Views -----------------------------------------------------------------
 
@@ -199,6 +139,20 @@ class Custodian {
     // Of `awaited` from then on: those whose revocation is yet to be sent.
     absl::btree_set<FencingToken> unrevoked;
   };
+
+  void OnConnected(const Now& now, ConnectionId id,
+                   const ClientIdentity& identity, SharedBytes description);
+  void OnLifeline(ConnectionId id);
+  void OnRequest(const Now& now, ConnectionId id, ClientRequest&& request);
+  void OnHeard(const Now& now, ConnectionId id, bool greets);
+  void OnDisconnected(const Now& now, ConnectionId id);
+  void OnDied(const Now& now, ConnectionId id);
+  void OnProgress(const Now& now, FencingToken token, bool has_progress);
+  void OnAnswer(const Now& now, RequestId request, Answer&& answer);
+  void OnNotice(const Now& now, const NotifyHolder& notice);
+  void OnSession(const Now& now, const AnnounceSession& session);
+  void BeginLeave(const Now& now, const LeaveTerms& terms);
+  void OnTime(const Now& now);
 
   // Requests: custodian_requests.cc.
   void Serve(const Asking& asking, AcquireLock&& request);
@@ -307,9 +261,9 @@ class Custodian {
   // After a sign of life of its holder.
   void KeepRenewed(const Now& now, Custody& custody);
   void RenewNow(const Now& now, const Custody& custody);
-  NotifyHolder& NotifyEmbedder(const Custody& custody, Belief belief,
-                               LossReason reason = LossReason::kNone,
-                               const std::string& text = "");
+  void NotifyEmbedder(const Custody& custody, Belief belief,
+                      LossReason reason = LossReason::kNone,
+                      const std::string& text = "");
   void Revoke(const Now& now, Custody& custody, LossReason reason,
               const std::string& text);
   void TellOfLeaving(const Now& now, Custody& custody);
@@ -348,8 +302,7 @@ class Custodian {
   absl::flat_hash_map<std::string, size_t> owners_;  // never walked
 
   CallTable calls_;
-  ReplyQueue replies_;
-  std::vector<CustodyChange> changes_;
+  AgentOutbox outbox_;
   int64_t locks_lost_ = 0;
 };
 

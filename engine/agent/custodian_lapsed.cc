@@ -40,7 +40,7 @@ void Custodian::ForgetLapsed(LapsedGrant& grant) {
   ClientConnection& client = *clients_.Find(grant.bound_to);
   lapsed_.Remove(grant);
   --client.calls;
-  clients_.Settle(client, shares_);
+  clients_.Settle(client, shares_, outbox_);
 }
 
 void Custodian::AskAboutLapsed(const Now& now, LapsedGrant& grant, Kind kind,

@@ -35,18 +35,18 @@ void Custodian::OnRequest(const Now& now, ConnectionId id,
                           CHECK(false) << "the driver answers this";
                         }},
              request.what);
-  clients_.Settle(*client, shares_);
+  clients_.Settle(*client, shares_, outbox_);
 }
 
 void Custodian::Serve(const Asking& asking, const AwaitNotices& request) {
   board_.Listen(Audience::Of(asking.claimant.secret, asking.claimant.holder,
                              asking.client.id),
-                asking.to, asking.now.fast + request.wait, replies_);
+                asking.to, asking.now.fast + request.wait, outbox_);
 }
 
 void Custodian::Serve(const Asking& asking, VerifyToken&& request) {
   if (request.token.IsNone()) {
-    return replies_.Refuse(asking.to, Outcome::kInvalid, "a token is required");
+    return outbox_.Refuse(asking.to, Outcome::kInvalid, "a token is required");
   }
   Ask(asking, Kind::kVerify, GetRequest{std::move(request.key), request.token});
 }
@@ -89,12 +89,12 @@ bool Custodian::Admit(const Asking& asking, Resource resource, size_t units) {
   const uint64_t caller = asking.client.identity.caller;
   if (asking.client.identity.is_embedder) {
     if (shares_[resource].HasRoom(units)) return true;
-    replies_.Refuse(asking.to, Outcome::kBusy,
-                    shares_.ExplainToEmbedder(resource));
+    outbox_.Refuse(asking.to, Outcome::kBusy,
+                   shares_.ExplainToEmbedder(resource));
     return false;
   }
   if (shares_[resource].Admits(caller, units)) return true;
-  replies_.Send(asking.to, NoteRefusal(asking.now, asking.client, resource));
+  outbox_.Send(asking.to, NoteRefusal(asking.now, asking.client, resource));
   return false;
 }
 
@@ -123,8 +123,8 @@ bool Custodian::MayTryPastShare(const Asking& asking,
 bool Custodian::AdmitWait(const Asking& asking) {
   const ClientConnection& client = asking.client;
   if (client.waits.contains(asking.to.id)) {
-    replies_.Refuse(asking.to, Outcome::kInvalid,
-                    "the request id is already in use");
+    outbox_.Refuse(asking.to, Outcome::kInvalid,
+                   "the request id is already in use");
     return false;
   }
   return client.charged > 0 || client.identity.is_embedder ||
@@ -134,7 +134,7 @@ bool Custodian::AdmitWait(const Asking& asking) {
 
 bool Custodian::AdmitAcquire(const Asking& asking, const AcquireLock& request) {
   const auto refuse = [&](Outcome outcome, std::string text) {
-    replies_.Refuse(asking.to, outcome, std::move(text));
+    outbox_.Refuse(asking.to, outcome, std::move(text));
     return false;
   };
   if (leave_.has_value()) {
@@ -186,8 +186,8 @@ void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
   if (is_try)
     call.denied_wait = std::exchange(request.lock.wait, absl::ZeroDuration());
   if (request.in_background) {
-    replies_.Send(call.to,
-                  {.answer = {.outcome = Outcome::kOk}, .is_queued = true});
+    outbox_.Send(call.to,
+                 {.answer = {.outcome = Outcome::kOk}, .is_queued = true});
     call.background_key = std::move(request.idempotency_key);
     call.connection = call.to.connection = ConnectionId();
     if (asking.client.has_lifeline) call.lifeline = asking.client.id;
@@ -214,10 +214,10 @@ bool Custodian::AnswerRetry(const Asking& asking, const AcquireLock& request) {
   Custody* const granted = grants_.FindAttempt(terms.holder, terms.attempt);
   if (granted != nullptr && granted->key == request.lock.key) {
     if (granted->owner != request.lock.owner) {
-      replies_.Refuse(asking.to, Outcome::kRefused, kOtherOwnerText);
+      outbox_.Refuse(asking.to, Outcome::kRefused, kOtherOwnerText);
     } else if (granted->is_revoked()) {
-      replies_.Refuse(asking.to, Outcome::kUnavailable,
-                      "the grant of this request was revoked");
+      outbox_.Refuse(asking.to, Outcome::kUnavailable,
+                     "the grant of this request was revoked");
     } else {
       grants_.Claim(*granted);
       NameBy(*granted, asking.client.id);
@@ -236,14 +236,14 @@ bool Custodian::AnswerRetry(const Asking& asking, const AcquireLock& request) {
     Call& earlier = calls_.at(copy);
     if (earlier.key != request.lock.key) continue;
     if (earlier.owner != request.lock.owner) {
-      replies_.Refuse(asking.to, Outcome::kRefused, kOtherOwnerText);
+      outbox_.Refuse(asking.to, Outcome::kRefused, kOtherOwnerText);
       return true;
     }
-    replies_.Refuse(earlier.to, Outcome::kUnavailable,
-                    "a retry has replaced this request");
+    outbox_.Refuse(earlier.to, Outcome::kUnavailable,
+                   "a retry has replaced this request");
     earlier.to.connection = ConnectionId();
     earlier.background_key.clear();
-    calls_.Withdraw(copy);
+    calls_.Withdraw(copy, outbox_);
   }
   return false;
 }
@@ -256,27 +256,27 @@ void Custodian::Serve(const Asking& asking, WatchRequest&& request) {
 void Custodian::Serve(const Asking& asking, const WithdrawWait& request) {
   const RequestId* const wait = asking.client.waits.Find(request.id);
   if (wait == nullptr) {
-    return replies_.Refuse(asking.to, Outcome::kInvalid,
-                           "no such request is pending on this connection");
+    return outbox_.Refuse(asking.to, Outcome::kInvalid,
+                          "no such request is pending on this connection");
   }
   // The node has yet to hear of one that is deferred.
-  calls_.at(*wait).is_queued ? calls_.Withdraw(*wait)
-                             : output().withdrawals.push_back(*wait);
-  replies_.Send(asking.to, Answer{.outcome = Outcome::kOk});
+  calls_.at(*wait).is_queued ? calls_.Withdraw(*wait, outbox_)
+                             : outbox_.Add(RequestWithdrawn{*wait});
+  outbox_.Send(asking.to, Answer{.outcome = Outcome::kOk});
 }
 
 void Custodian::Serve(const Asking& asking, CancelAcquire&& request) {
   const uint64_t holder = asking.claimant.holder;
   const uint64_t attempt = request.attempt();
   for (const RequestId copy : calls_.Copies(holder, attempt)) {
-    if (calls_.at(copy).key == request.key) calls_.Withdraw(copy);
+    if (calls_.at(copy).key == request.key) calls_.Withdraw(copy, outbox_);
   }
   Custody* const granted = grants_.FindAttempt(holder, attempt);
   if (granted != nullptr && granted->key == request.key) {
     return Release(asking, {}, *granted);
   }
   if (features_.has_value() && (*features_ & kFeaturePortableGrants) == 0) {
-    return replies_.Send(asking.to, LockNotHeld());
+    return outbox_.Send(asking.to, LockNotHeld());
   }
   Ask(asking, Kind::kRelease,
       ReleaseRequest{
@@ -293,15 +293,15 @@ void Custodian::Ask(const Asking& asking, Kind kind, Request&& body) {
 
 void Custodian::Serve(const Asking& asking, RenewBatch&& request) {
   if (request.leases.empty()) {
-    return replies_.Send(asking.to, Answer{.outcome = Outcome::kOk});
+    return outbox_.Send(asking.to, Answer{.outcome = Outcome::kOk});
   }
   Asking each = asking;
-  each.to.batch = replies_.BeginBatch(request.leases);
+  each.to.batch = outbox_.BeginBatch(request.leases);
   uint32_t place = 0;
   for (LeaseRequest& lease : request.leases) {
     each.to.place = place++;
     if (!lease.denial.empty()) {
-      replies_.Refuse(each.to, Outcome::kInvalid, lease.denial);
+      outbox_.Refuse(each.to, Outcome::kInvalid, lease.denial);
       continue;
     }
     GrantRequest one = {std::move(lease.key), lease.token, "",
@@ -316,13 +316,13 @@ void Custodian::Serve(const Asking& asking, RenewBatch&& request) {
 // Only the lock table can tell which of several passes is the first.
 void Custodian::Serve(const Asking& asking, PassLock&& request) {
   if (!features_.has_value()) {
-    return replies_.Refuse(asking.to, Outcome::kUnavailable,
-                           "this agent has no session yet");
+    return outbox_.Refuse(asking.to, Outcome::kUnavailable,
+                          "this agent has no session yet");
   }
   if ((*features_ & kFeatureSharedGrants) == 0) {
-    return replies_.Refuse(asking.to, Outcome::kInvalid,
-                           "a lock can get a new secret only after the upgrade "
-                           "to 0.11.0 is finalized");
+    return outbox_.Refuse(asking.to, Outcome::kInvalid,
+                          "a lock can get a new secret only after the upgrade "
+                          "to 0.11.0 is finalized");
   }
   if (!Admit(asking, Resource::kUpkeep)) return;
   Call call = CallOf(asking, Kind::kMove);
@@ -343,7 +343,7 @@ void Custodian::Serve(const Asking& asking, GrantRequest&& request) {
     if (std::optional<Answer> refusal =
             FindByOwner(grants_, asking.claimant, request.key, request.owner,
                         request.token)) {
-      return replies_.Send(asking.to, *std::move(refusal));
+      return outbox_.Send(asking.to, *std::move(refusal));
     }
   }
   Custody* const found = FindFor(asking, request.token);
@@ -355,12 +355,12 @@ void Custodian::Serve(const Asking& asking, GrantRequest&& request) {
       std::holds_alternative<GrantRequest::Write>(request.what);
   if (found == nullptr || !MayUse(asking.claimant, *found) ||
       (!is_write && found->key != request.key)) {
-    return replies_.Send(asking.to, LockNotHeld());
+    return outbox_.Send(asking.to, LockNotHeld());
   }
   Custody& custody = *found;
   if (custody.is_unclaimed()) {
     // The holder can know of the grant only from another agent.
-    if (!custody.is_portable()) return replies_.Send(asking.to, LockNotHeld());
+    if (!custody.is_portable()) return outbox_.Send(asking.to, LockNotHeld());
     grants_.Claim(custody);
   }
   std::visit(Overloaded{[&](GrantRequest::Renew& how) {
@@ -409,10 +409,10 @@ void Custodian::ServeElsewhere(const Asking& asking, GrantRequest&& request) {
                         },
                         [&](GrantRequest::Write&) { locate(); },
                         [&](GrantRequest::Unbind) {
-                          replies_.Send(asking.to, LockNotHeld());
+                          outbox_.Send(asking.to, LockNotHeld());
                         },
                         [&](GrantRequest::AwaitLoss) {
-                          replies_.Send(asking.to, LockNotHere());
+                          outbox_.Send(asking.to, LockNotHere());
                         }},
              request.what);
 }
@@ -423,10 +423,10 @@ void Custodian::Renew(const Asking& asking, GrantRequest::Renew&& how,
   if (how.shared != nullptr &&
       (!custody.is_portable() || !custody.is_at_node() ||
        custody.terms.holder != asking.claimant.holder)) {
-    return replies_.Send(asking.to, LockNotHeld());
+    return outbox_.Send(asking.to, LockNotHeld());
   }
   if (custody.is_revoked()) {
-    return replies_.Send(asking.to, LockRevoked(custody, Outcome::kNotHeld));
+    return outbox_.Send(asking.to, LockRevoked(custody, Outcome::kNotHeld));
   }
   if (!Admit(asking, Resource::kUpkeep)) return;
   Call call = CallOf(asking, Kind::kRenew);
@@ -446,7 +446,7 @@ void Custodian::Renew(const Asking& asking, GrantRequest::Renew&& how,
         Bind(custody, ConnectionId());
       }
     } else if (binds) {
-      return replies_.Send(asking.to, LockNotHeld());
+      return outbox_.Send(asking.to, LockNotHeld());
     }
     if (call.terms.ttl == absl::ZeroDuration()) {
       call.terms.ttl = custody.terms.ttl;
@@ -468,7 +468,7 @@ void Custodian::Check(const Asking& asking, Custody& custody) {
   const bool is_orphan =
       custody.bound_to != ConnectionId() && !IsAttached(custody);
   if (is_orphan && !custody.is_revoked()) {
-    if (custody.is_portable()) return replies_.Send(asking.to, LockNotHere());
+    if (custody.is_portable()) return outbox_.Send(asking.to, LockNotHere());
     if (MayEnd(asking.claimant, custody, /*is_attached=*/false)) {
       Adopt(asking, custody);
     }
@@ -501,9 +501,9 @@ void Custodian::AwaitLoss(const Asking& asking, bool or_revocation,
 void Custodian::Release(const Asking& asking, GrantRequest::Release&& how,
                         Custody& custody) {
   if (!MayEnd(asking.claimant, custody, IsAttached(custody))) {
-    return replies_.Refuse(asking.to, Outcome::kNotHeld,
-                           "a running job holds it; end that job, or use "
-                           "`release --force --reason TEXT`");
+    return outbox_.Refuse(asking.to, Outcome::kNotHeld,
+                          "a running job holds it; end that job, or use "
+                          "`release --force --reason TEXT`");
   }
   // The embedder was told that it has lost the lock.
   if (custody.is_embedded() && custody.is_revoked()) how.heir.clear();
@@ -516,7 +516,7 @@ void Custodian::Release(const Asking& asking, GrantRequest::Release&& how,
       .needs_custody = !custody.is_portable()};
   if (!release.heir.empty()) {
     if (std::string fault = FindFault(release); !fault.empty()) {
-      return replies_.Refuse(asking.to, Outcome::kInvalid, std::move(fault));
+      return outbox_.Refuse(asking.to, Outcome::kInvalid, std::move(fault));
     }
   }
   // It needs no admission: there are no more of these than grants.
@@ -545,17 +545,17 @@ void Custodian::Write(const Asking& asking, std::string&& key,
 
 void Custodian::Unbind(const Asking& asking, Custody& custody) {
   if (custody.bound_to != asking.client.id) {
-    return replies_.Send(asking.to, LockNotHeld());
+    return outbox_.Send(asking.to, LockNotHeld());
   }
   if (custody.is_revoked()) {
-    return replies_.Send(
+    return outbox_.Send(
         asking.to, LockNotHeld(custody.revocation, custody.revocation_text));
   }
   // Nothing would end the renewal when the program dies.
   custody.terms.renewer = Renewer::kHolder;
   grants_.RenewAt(custody, FastInstant::Never());
   Bind(custody, ConnectionId());
-  replies_.Send(asking.to, Answer{.outcome = Outcome::kOk});
+  outbox_.Send(asking.to, Answer{.outcome = Outcome::kOk});
 }
 
 }  // namespace cachalot

@@ -160,7 +160,7 @@ void Custodian::ReplyShared(const Now& now, const Call& call,
     if (report->is_renewed && end > now.fast)
       reply.belief = std::min(grants_.Promise(now, anchor), end - now.fast);
   }
-  replies_.Send(call.to, std::move(reply));
+  outbox_.Send(call.to, std::move(reply));
 }
 
 void Custodian::VisitLocks(
@@ -220,7 +220,7 @@ void Custodian::SettleEndedLeases(const Now& now) {
       leases_.RemoveEnded();
       if (client == nullptr) continue;
       --client->calls;
-      clients_.Settle(*client, shares_);
+      clients_.Settle(*client, shares_, outbox_);
       continue;
     }
     Custody& lock = *grants_.Find(*lease->locks.begin());
@@ -375,7 +375,7 @@ void Custodian::ResumeDeferred(const Now& now, RequestId request,
         acquire->wait = std::max(acquire->wait - (now.fast - call.asked_at),
                                  absl::Nanoseconds(1));
       }
-      calls_.Resume(now.fast, std::move(deferred), after);
+      calls_.Resume(now.fast, std::move(deferred), after, outbox_);
     }
   }
 }

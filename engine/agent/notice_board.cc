@@ -14,10 +14,10 @@ constexpr absl::Duration kNoticeLifetime = absl::Seconds(30);
 }  // namespace
 
 void NoticeBoard::Listen(const Audience& audience, const ReplyTo& to,
-                         FastInstant until, ReplyQueue& replies) {
+                         FastInstant until, AgentOutbox& outbox) {
   if (const auto earlier = listeners_.find(audience);
       earlier != listeners_.end()) {
-    replies.Send(earlier->second.to, Answer{.outcome = Outcome::kOk});
+    outbox.Send(earlier->second.to, Answer{.outcome = Outcome::kOk});
     Remove(audience);
   }
   listeners_[audience] = {to, until};
@@ -25,7 +25,7 @@ void NoticeBoard::Listen(const Audience& audience, const ReplyTo& to,
   listening_.emplace(to.connection, audience);
   const auto first = notices_.lower_bound({audience, 0});
   if (first != notices_.end() && first->first.first == audience) {
-    Deliver(audience, replies);
+    Deliver(audience, outbox);
   }
 }
 
@@ -54,7 +54,7 @@ void NoticeBoard::Post(FastInstant now, const Audience& audience,
   notice_ends_.emplace_back(now + kNoticeLifetime, key);
 }
 
-void NoticeBoard::Deliver(const Audience& audience, ReplyQueue& replies) {
+void NoticeBoard::Deliver(const Audience& audience, AgentOutbox& outbox) {
   AgentReply reply = {.answer = {.outcome = Outcome::kOk}};
   auto next = notices_.lower_bound({audience, 0});
   while (next != notices_.end() && next->first.first == audience &&
@@ -62,7 +62,7 @@ void NoticeBoard::Deliver(const Audience& audience, ReplyQueue& replies) {
     reply.leases.push_back(std::move(next->second));
     next = notices_.erase(next);
   }
-  replies.Send(listeners_.at(audience).to, std::move(reply));
+  outbox.Send(listeners_.at(audience).to, std::move(reply));
   Remove(audience);
 }
 
@@ -125,10 +125,10 @@ void NoticeBoard::OnDisconnected(ConnectionId connection) {
   }
 }
 
-void NoticeBoard::OnTime(FastInstant now, ReplyQueue& replies) {
-  while (!has_news_.empty()) Deliver(Audience(*has_news_.begin()), replies);
+void NoticeBoard::OnTime(FastInstant now, AgentOutbox& outbox) {
+  while (!has_news_.empty()) Deliver(Audience(*has_news_.begin()), outbox);
   while (!listener_ends_.empty() && listener_ends_.begin()->first <= now) {
-    Deliver(Audience(listener_ends_.begin()->second), replies);
+    Deliver(Audience(listener_ends_.begin()->second), outbox);
   }
   while (!notice_ends_.empty() && notice_ends_.front().first <= now) {
     notices_.erase(notice_ends_.front().second);

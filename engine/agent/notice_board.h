@@ -10,6 +10,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "engine/agent/agent_outbox.h"
 #include "engine/agent/custody.h"
 #include "engine/agent/protocol.h"
 #include "engine/agent/replies.h"
@@ -38,7 +39,7 @@ class NoticeBoard {
  public:
   // Answers an earlier listener of the same audience.
   void Listen(const Audience& audience, const ReplyTo& to, FastInstant until,
-              ReplyQueue& replies);
+              AgentOutbox& outbox);
   // Delivered by OnTime(), so that one reply has many.
   void Post(FastInstant now, const Custody& custody, const AgentReply& news);
   void Post(FastInstant now, const Audience& audience, LeaseReport notice);
@@ -54,7 +55,7 @@ class NoticeBoard {
   }
 
   void OnDisconnected(ConnectionId connection);
-  void OnTime(FastInstant now, ReplyQueue& replies);
+  void OnTime(FastInstant now, AgentOutbox& outbox);
   FastInstant NextDeadline() const;
 
  private:
@@ -70,7 +71,7 @@ class NoticeBoard {
   };
   using NoticeKey = std::pair<Audience, uint64_t>;
 
-  void Deliver(const Audience& audience, ReplyQueue& replies);
+  void Deliver(const Audience& audience, AgentOutbox& outbox);
   void Remove(const Audience& audience);
 
   absl::btree_map<Audience, Listener> listeners_;

@@ -33,7 +33,7 @@ void OldAgentLink::Send(FastInstant now, const LeaseHolder& holder,
     exchanges_[request.id] = {
         {.what = AcquireLock()}, now + acquire->lock.ttl, to};
   } else if (request.is<GrantRequest::Release, CancelAcquire>()) {
-    if (request.token().IsNone()) return for_holder_.Send(to, LockNotHeld());
+    if (request.token().IsNone()) return outbox_.Send(to, LockNotHeld());
     grants_.erase(request.token());
   }
   for_agent_.push_back(std::move(request));
@@ -45,7 +45,7 @@ void OldAgentLink::SendBatch(FastInstant now, const LeaseHolder& holder,
   GrantTerms terms = {.hears_revocation = true};
   if (batch.terms.renewer == GrantTerms::Renewer::kHolder)
     terms.binding = GrantTerms::Binding::kConnection;
-  ReplyTo to = {kHolder, request.id, for_holder_.BeginBatch(batch.leases)};
+  ReplyTo to = {kHolder, request.id, outbox_.BeginBatch(batch.leases)};
   for (const LeaseRequest& lease : batch.leases) {
     const auto grant = grants_.find(lease.token);
     // A check costs no entry in the log.
@@ -73,8 +73,7 @@ void OldAgentLink::Begin(Exchange&& exchange) {
 void OldAgentLink::OnReply(FastInstant now, const LeaseHolder& holder,
                            AgentReply&& reply) {
   auto found = exchanges_.extract(reply.id);
-  if (found.empty())
-    return for_holder_.Send({kHolder, reply.id}, std::move(reply));
+  if (found.empty()) return outbox_.Send({kHolder, reply.id}, std::move(reply));
   Exchange& exchange = found.mapped();
   ClientRequest& request = exchange.request;
   const bool is_acquire = request.is<AcquireLock>();
@@ -89,7 +88,7 @@ void OldAgentLink::OnReply(FastInstant now, const LeaseHolder& holder,
     // The next renewal must not become a check.
     const auto grant = grants_.find(token);
     if (grant != grants_.end()) grant->second.lease_end = FastInstant();
-    return for_holder_.Send(exchange.to, std::move(reply));
+    return outbox_.Send(exchange.to, std::move(reply));
   }
   NoteHeld(now, token, exchange.lease_end);
   const bool is_portable =
@@ -101,7 +100,7 @@ void OldAgentLink::OnReply(FastInstant now, const LeaseHolder& holder,
     return Begin(std::move(exchange));
   }
   if (!is_portable) reply.belief = std::min(reply.belief, kOldPromiseMax);
-  for_holder_.Send(exchange.to, std::move(reply));
+  outbox_.Send(exchange.to, std::move(reply));
 }
 
 void OldAgentLink::NoteHeld(FastInstant now, FencingToken token,
@@ -129,15 +128,23 @@ void OldAgentLink::OnTime(FastInstant now, const LeaseHolder& holder) {
     }
   }
   if (notices_.empty() || notices_to_.connection != kHolder) return;
-  for_holder_.Send(std::exchange(notices_to_, {}),
-                   {.answer = {.outcome = Outcome::kOk},
-                    .leases = std::exchange(notices_, {})});
+  outbox_.Send(std::exchange(notices_to_, {}),
+               {.answer = {.outcome = Outcome::kOk},
+                .leases = std::exchange(notices_, {})});
 }
 
 void OldAgentLink::ForgetGrants() {
   grants_.clear();
   unheard_.clear();
   notices_.clear();
+}
+
+std::vector<SendReply>& OldAgentLink::for_holder() {
+  AgentActions actions;
+  outbox_.Swap(actions);
+  for (AgentAction& action : actions)
+    for_holder_.push_back(std::get<SendReply>(std::move(action)));
+  return for_holder_;
 }
 
 }  // namespace cachalot

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/agent/agent_outbox.h"
 #include "engine/agent/client_request.h"
 #include "engine/agent/protocol.h"
 #include "engine/agent/replies.h"
@@ -30,7 +31,7 @@ class OldAgentLink {
 
   // Both are to be moved from, and cleared.
   std::vector<ClientRequest>& for_agent() { return for_agent_; }
-  std::vector<SendReply>& for_holder() { return for_holder_.ready(); }
+  std::vector<SendReply>& for_holder();
 
  private:
   // A request whose reply is translated.
@@ -58,7 +59,8 @@ class OldAgentLink {
   ReplyTo notices_to_;  // the holder's open AwaitNotices
   std::vector<LeaseReport> notices_;
   std::vector<ClientRequest> for_agent_;
-  ReplyQueue for_holder_;
+  AgentOutbox outbox_;  // has only replies, until for_holder() takes them
+  std::vector<SendReply> for_holder_;
 };
 
 }  // namespace cachalot

@@ -88,37 +88,21 @@ void AppendInput(const Now& now, uint8_t index, const Input& input,
   sink.Flush();
 }
 
-template <auto kMethod, typename... Arguments>
-void Invoke(Custodian& custodian, internal::Method<kMethod>,
-            Arguments&... arguments) {
-  (custodian.*kMethod)(std::move(arguments)...);
-}
-
 }  // namespace
 
-// It hashes what the Custodian decides. The rest is in the steps of the node.
-uint64_t MakeCall(Custodian& custodian, CustodianCall&& call) {
-  const std::vector<RequestSubmitted>& submissions =
-      custodian.output().submissions;
-  const std::vector<SendReply>& replies = custodian.replies();
-  const size_t submitted = submissions.size();
-  const size_t replied = replies.size();
-  const size_t delivered = custodian.for_embedder().size();
-  std::visit(
-      [&](auto& parts) {
-        std::apply([&](auto&... part) { Invoke(custodian, part...); }, parts);
-      },
-      call);
+uint64_t HashAgentActions(const AgentActions& actions) {
   HashSink sink;
   ValueWriter write(sink);
-  for (size_t i = submitted; i < submissions.size(); ++i)
-    write(std::pair(submissions[i].request, submissions[i].body.index()));
-  for (size_t i = replied; i < replies.size(); ++i) {
-    const AgentReply& reply = replies[i].reply;
-    write(std::tie(replies[i].connection, reply.id, reply.answer.outcome,
-                   reply.belief, reply.leases));
+  for (const AgentAction& action : actions) {
+    write(action.index());
+    if (const auto* const submitted = std::get_if<RequestSubmitted>(&action)) {
+      write(std::pair(submitted->request, submitted->body.index()));
+    } else if (const auto* const send = std::get_if<SendReply>(&action)) {
+      const AgentReply& reply = send->reply;
+      write(std::tie(send->connection, reply.id, reply.answer.outcome,
+                     reply.belief, reply.leases));
+    }
   }
-  write(custodian.for_embedder().size() - delivered);
   return sink.Folded();
 }
 
@@ -133,8 +117,9 @@ void AppendEvent(const Now& now, const Event& event, std::string& bytes) {
   AppendInput(now, 0, event, bytes);
 }
 
-void AppendCall(const Now& now, const CustodianCall& call, std::string& bytes) {
-  AppendInput(now, 1, call, bytes);
+void AppendAgentEvent(const Now& now, const AgentEvent& event,
+                      std::string& bytes) {
+  AppendInput(now, 1, event, bytes);
 }
 
 void AppendResult(uint64_t hash, std::string& bytes) {

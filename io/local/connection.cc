@@ -144,7 +144,6 @@ void LocalServer::Connection::TakeBytes(absl::string_view bytes) {
   if (translator_ != nullptr) return Translate(bytes);
   const bool is_well_formed = reader_.Read(
       bytes, [this](const std::string& frame) { return Take(frame); });
-  server_->driver_.CarryOut();
   if (is_well_formed || is_closed_) return;
   ++server_->malformed_;
   Close();
@@ -173,7 +172,6 @@ void LocalServer::Connection::CarryTranslated() {
   for (LocalRequest& request : translator_->TakeConcurrent()) {
     Admit(std::move(request));
   }
-  server_->driver_.CarryOut();
 }
 
 void LocalServer::Connection::RefuseIfSlow(FastInstant now) {
@@ -195,7 +193,7 @@ void LocalServer::Connection::Admit(LocalRequest&& request) {
                   "too many requests on this connection");
   }
   if (request.has_lifeline && !std::exchange(knows_lifelines_, true)) {
-    server_->driver_.Call<&Custodian::OnProxied>(id_);
+    server_->driver_.Step(ProxyDetected{id_});
   }
   // Not kRefused, which a script takes for "another has the lock".
   if (!request.refusal.empty())
@@ -224,13 +222,11 @@ void LocalServer::Connection::Carry(ClientRequest&& request) {
   }
   if (!request.is_for_driver()) {
     Digest(request);
-    return server_->driver_.Call<&Custodian::OnRequest>(
-        server_->driver_.now(), id_, std::move(request));
+    return server_->driver_.Step(MakeRequestEvent(id_, std::move(request)));
   }
   const bool is_concurrent =
       translator_ == nullptr || translator_->is_concurrent();
-  server_->driver_.Call<&Custodian::OnHeard>(
-      server_->driver_.now(), id_, request.is_greeting && is_concurrent);
+  server_->driver_.Step(ClientHeard{id_, request.is_greeting && is_concurrent});
   if (request.is_greeting) {
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
     (reply.greeting.Make() = server_->greeting()).caller = caller_.name();

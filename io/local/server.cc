@@ -74,7 +74,7 @@ LocalServer::LocalServer(LocalServerOptions options, FileDescriptor listener,
   const size_t remote_spare = std::min(remote_max_ / 8 + 1, remote_max_ - 1);
   driver_.Serve(this, connections_max_,
                 options_.remote.IsNone() ? 0 : remote_max_ - remote_spare);
-  driver_.Call<&Custodian::set_trusts_local_users>(options_.rules == nullptr);
+  driver_.Step(AccessChanged{options_.rules == nullptr});
 }
 
 LocalServer::~LocalServer() {
@@ -126,9 +126,9 @@ bool LocalServer::Add(const std::shared_ptr<Connection>& connection) {
     return false;
   }
   connections_[connection->id()] = connection;
-  driver_.Call<&Custodian::OnConnected>(driver_.ReadClock(), connection->id(),
-                                        connection->Identify(),
-                                        connection->caller().description);
+  driver_.ReadClock();
+  driver_.Step(ClientConnected{connection->id(), connection->Identify(),
+                               connection->caller().description});
   if (connection->is_remote()) ++remote_count_;
   return true;
 }
@@ -241,15 +241,15 @@ void LocalServer::TakeLifeline(ConnectionId id, FileDescriptor lifeline) {
                              [this, id] { OnDeath(id); });
   if (watch == nullptr) return;
   death_watches_[id] = std::move(watch);
-  driver_.Call<&Custodian::OnLifeline>(id);
+  driver_.Step(LifelineReceived{id});
 }
 
 void LocalServer::OnDeath(ConnectionId id) {
   // What the program has sent before its end comes first.
   const auto open = connections_.find(id);
   if (open != connections_.end()) return open->second->EndInput();
-  driver_.Call<&Custodian::OnDied>(driver_.ReadClock(), id);
-  driver_.CarryOut();
+  driver_.ReadClock();
+  driver_.Step(ClientDied{id});
 }
 
 void LocalServer::Remove(Connection& connection, bool by_peer) {
@@ -264,12 +264,12 @@ void LocalServer::Remove(Connection& connection, bool by_peer) {
     if (watch != nullptr) death_watches_[id] = std::move(watch);
   }
   connections_.erase(id);
-  driver_.Call<&Custodian::OnDisconnected>(driver_.ReadClock(), id);
+  driver_.ReadClock();
+  driver_.Step(ClientDisconnected{id});
   const auto watch = death_watches_.find(id);
   if (watch != death_watches_.end() && watch->second->has_died()) {
-    driver_.Call<&Custodian::OnDied>(driver_.now(), id);
+    driver_.Step(ClientDied{id});
   }
-  driver_.CarryOut();
   Watch(EPOLLIN);
 }
 

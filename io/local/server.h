@@ -74,7 +74,7 @@ class LocalServer : private EventLoop::Handler,
   // In place of those of the options, also for connections that are open.
   void UseRules(std::shared_ptr<const AccessRules> rules) {
     options_.rules = std::move(rules);
-    driver_.Call<&Custodian::set_trusts_local_users>(options_.rules == nullptr);
+    driver_.Step(AccessChanged{options_.rules == nullptr});
   }
   void UseSecurity(std::shared_ptr<const StreamSecurity> security) {
     options_.security = std::move(security);

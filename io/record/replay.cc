@@ -168,9 +168,9 @@ absl::StatusOr<Actions> Replay::Step() {
     actions = node_->Step(next_.now, *event);
     hash = HashActions(actions);
   } else if (custodian_.has_value()) {
-    custodian_->ClearOutputs();
-    hash = MakeCall(*custodian_,
-                    CustodianCall(std::get<CustodianCall>(next_.input)));
+    agent_actions_ = custodian_->Step(
+        next_.now, AgentEvent(std::get<AgentEvent>(next_.input)));
+    hash = HashAgentActions(agent_actions_);
   }
   if (!next_.actions.has_value() || next_.actions == hash) return actions;
   return absl::AbortedError(

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/agent/custodian.h"
 #include "engine/node/node.h"
 #include "engine/record/steps.h"
 #include "engine/storage/bytes.h"
@@ -46,15 +47,17 @@ class Replay {
   absl::Time time() const { return TimeOf(next_.now.fast); }
 
   // Takes that step. If it ended in a failed CHECK, it does so again;
-  // such a step may be left out. A call of the Custodian has no actions.
+  // such a step may be left out. A step of the Custodian sets agent_actions().
   // Errors: Aborted (the node does not do what was recorded).
   absl::StatusOr<Actions> Step();
   // After the last step; null before the first.
   const Node* node() const { return node_.has_value() ? &*node_ : nullptr; }
-  // With the outputs of its last call; null if the record has none.
-  Custodian* custodian() {
+  // Null if the record has none.
+  const Custodian* custodian() const {
     return custodian_.has_value() ? &*custodian_ : nullptr;
   }
+  // Of the last step of the Custodian.
+  const AgentActions& agent_actions() const { return agent_actions_; }
   // The node that takes next().
   const Node& next_node() const { return begins_anew() ? *fresh_ : *node_; }
   const std::vector<std::string>& skipped() const { return skipped_; }
@@ -78,6 +81,7 @@ class Replay {
   std::optional<Node> fresh_;  // replaces node_ in the next step
   std::optional<Custodian> custodian_;
   std::optional<Custodian> fresh_custodian_;
+  AgentActions agent_actions_;
   std::vector<std::string> skipped_;
 };
 

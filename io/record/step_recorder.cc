@@ -354,10 +354,13 @@ void StepRecorder::Include(const Custodian* custodian) {
   writer_->Include(custodian);
 }
 
-void StepRecorder::Call(Custodian& custodian, const Now& now,
-                        CustodianCall&& call) {
-  AppendCall(now, call, writer_->BeginStep(nullptr, now));
-  writer_->EndStep(MakeCall(custodian, std::move(call)), /*ends_turn=*/false);
+AgentActions StepRecorder::Step(Custodian& custodian, const Now& now,
+                                AgentEvent&& event, AgentActions spare) {
+  AppendAgentEvent(now, event, writer_->BeginStep(nullptr, now));
+  AgentActions actions =
+      custodian.Step(now, std::move(event), std::move(spare));
+  writer_->EndStep(HashAgentActions(actions), /*ends_turn=*/false);
+  return actions;
 }
 
 std::string StepRecorder::problem() const { return writer_->problem(); }

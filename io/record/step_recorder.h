@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "absl/status/statusor.h"
+#include "engine/agent/custodian.h"
 #include "engine/node/node.h"
-#include "engine/record/custodian_calls.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
 #include "io/record/ring.h"
@@ -41,8 +41,9 @@ class StepRecorder {
   // Before the first step: checkpoints include `custodian`, which outlives the
   // recorder's steps.
   void Include(const Custodian* custodian);
-  // MakeCall(), recorded.
-  void Call(Custodian& custodian, const Now& now, CustodianCall&& call);
+  // Custodian::Step(), recorded.
+  [[nodiscard]] AgentActions Step(Custodian& custodian, const Now& now,
+                                  AgentEvent&& event, AgentActions spare = {});
   // Why nothing is recorded at present; empty if all is well.
   std::string problem() const;
 

@@ -8,6 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
+#include "engine/base/in_place.h"
+#include "engine/base/overloaded.h"
 #include "io/service/service_log.h"
 
 namespace cachalot {
@@ -44,42 +46,53 @@ void CustodianDriver::Serve(Clients* clients, size_t local_connections,
   custodian_ = Custodian(options_);
 }
 
-const Now& CustodianDriver::TurnTime() {
-  return std::exchange(is_now_fresh_, true) ? now_ : ReadClock();
+void CustodianDriver::Step(AgentEvent&& event) {
+  StepRecorder* const recorder = is_recorded_ ? engine_->recorder() : nullptr;
+  AgentActions actions =
+      recorder == nullptr
+          ? custodian_.Step(now_, std::move(event), std::move(spare_))
+          : recorder->Step(custodian_, now_, std::move(event),
+                           std::move(spare_));
+  for (AgentAction& action : actions) CarryOut(action);
+  spare_ = std::move(actions);
+  DeliverToEmbedder();
+}
+
+void CustodianDriver::StepInTurn(AgentEvent&& event) {
+  if (!std::exchange(is_now_fresh_, true)) ReadClock();
+  Step(std::move(event));
+}
+
+void CustodianDriver::CarryOut(AgentAction& action) {
+  std::visit(
+      Overloaded{
+          [this](RequestSubmitted& submitted) {
+            LogSubmission(submitted);
+            engine_->Submit(submitted.request, std::move(submitted.body));
+          },
+          [this](RequestWithdrawn withdrawn) { engine_->Learn(withdrawn); },
+          [this](SendReply& send) {
+            clients_->Send(send.connection, std::move(send.reply));
+          },
+          [this](ForgetClient forget) { clients_->Forget(forget.connection); },
+          [this](TellEmbedder& tell) {
+            undelivered_.push_back(std::move(tell.event));
+          },
+          [this](LogChange& change) {
+            LogBelief(engine_->log(), change.key, change.owner, change.token,
+                      change.belief, change.reason, change.text);
+          }},
+      action);
 }
 
 // What a callback leads to is delivered after what was due before it.
-void CustodianDriver::CarryOut() {
-  SubmitAndReply();
-  while (delivering_.empty() && !custodian_.for_embedder().empty()) {
-    delivering_.swap(custodian_.for_embedder());
+void CustodianDriver::DeliverToEmbedder() {
+  while (delivering_.empty() && !undelivered_.empty()) {
+    delivering_.swap(undelivered_);
     for (EmbedderEvent& event : delivering_)
       embedder_->Deliver(std::move(event));
     delivering_.clear();
   }
-}
-
-void CustodianDriver::SubmitAndReply() {
-  CallTable::Output& output = custodian_.output();
-  for (RequestSubmitted& submitted : output.submissions) {
-    LogSubmission(submitted);
-    engine_->Submit(submitted.request, std::move(submitted.body));
-  }
-  output.submissions.clear();
-  for (const RequestId request : output.withdrawals)
-    engine_->Learn(RequestWithdrawn{request});
-  output.withdrawals.clear();
-  for (const CustodyChange& change : custodian_.changes()) {
-    LogBelief(engine_->log(), change.key, change.owner, change.token,
-              change.belief, change.reason, change.text);
-  }
-  custodian_.changes().clear();
-  for (auto& [connection, reply] : custodian_.replies()) {
-    clients_->Send(connection, std::move(reply));
-  }
-  custodian_.replies().clear();
-  for (const ConnectionId id : custodian_.forgotten()) clients_->Forget(id);
-  custodian_.forgotten().clear();
 }
 
 void CustodianDriver::LogSubmission(const RequestSubmitted& submitted) {
@@ -146,20 +159,15 @@ void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
       LogAdminRequest(log, what, by, answer);
     }
   }
-  Call<&Custodian::OnAnswer>(TurnTime(), request, std::move(answer));
-  CarryOut();
-}
-
-void CustodianDriver::OnNotice(const NotifyHolder& notice) {
-  Call<&Custodian::OnNotice>(TurnTime(), notice);
-  CarryOut();
+  StepInTurn(AgentEvent(std::in_place_type<AnswerRequest>, InPlace([&] {
+                          return AnswerRequest{request, std::move(answer)};
+                        })));
 }
 
 void CustodianDriver::OnTurnEnded(const Now& now) {
   if (now_.fast < now.fast) now_ = now;
   is_now_fresh_ = true;
-  Call<&Custodian::OnTime>(now_);
-  CarryOut();
+  Step(TurnEnded());
   if (clients_ != nullptr) clients_->OnTurnEnded(now_);
   is_now_fresh_ = false;
 }

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "engine/agent/custodian.h"
-#include "engine/record/custodian_calls.h"
 #include "io/driver/engine_driver.h"
 #include "io/record/step_recorder.h"
 
@@ -48,32 +47,22 @@ class CustodianDriver {
              size_t remote_connections);
 
   const Custodian& custodian() const { return custodian_; }
-  // Calls a method of the Custodian, and records that. CarryOut() is then due.
-  template <auto kMethod, typename... Arguments>
-  void Call(Arguments&&... arguments) {
-    StepRecorder* const recorder = is_recorded_ ? engine_->recorder() : nullptr;
-    if (recorder == nullptr)
-      return (custodian_.*kMethod)(std::forward<Arguments>(arguments)...);
-    recorder->Call(custodian_, now_,
-                   CustodianCall(std::in_place_type<CallOf<kMethod>>,
-                                 internal::Method<kMethod>(),
-                                 std::forward<Arguments>(arguments)...));
-  }
+  // Custodian::Step() at now(): records it, and carries out its actions.
+  void Step(AgentEvent&& event);
+  // The same, after it has read the clock once in this turn.
+  void StepInTurn(AgentEvent&& event);
   // Reads the clock. To be called after bytes have been read.
   const Now& ReadClock() { return now_ = engine_->ReadClock(); }
-  // Reads it unless it was read in this turn.
-  const Now& TurnTime();
   const Now& now() const { return now_; }
-  void CarryOut();
 
   // As those of EngineDriver::Delegate.
   void OnAnswer(RequestId request, Answer&& answer);
-  void OnNotice(const NotifyHolder& notice);
   void OnTurnEnded(const Now& now);
   FastInstant NextDeadline() const;
 
  private:
-  void SubmitAndReply();
+  void CarryOut(AgentAction& action);
+  void DeliverToEmbedder();
   void LogSubmission(const RequestSubmitted& submitted);
   void LogRenewal(const NodeCall& call, const Answer& answer);
 
@@ -87,9 +76,11 @@ class CustodianDriver {
   std::map<RequestId, std::pair<RevokeRequest, std::string>> revoking_;
   // The same for NameAdminRequest().
   std::map<RequestId, std::pair<std::string, std::string>> administering_;
+  AgentActions spare_;
+  std::vector<EmbedderEvent> undelivered_;
   std::vector<EmbedderEvent> delivering_;
   Now now_;
-  bool is_now_fresh_ = false;  // TurnTime() has read it in this turn
+  bool is_now_fresh_ = false;  // StepInTurn() has read it in this turn
 };
 
 }  // namespace cachalot

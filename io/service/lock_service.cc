@@ -271,9 +271,7 @@ void LockService::StopWaitingFor(RequestId request) {
 }
 
 void LockService::Submit(ClientRequest&& request) {
-  custodian_.Call<&Custodian::OnRequest>(custodian_.TurnTime(), kEmbedder,
-                                         std::move(request));
-  custodian_.CarryOut();
+  custodian_.StepInTurn(MakeRequestEvent(kEmbedder, std::move(request)));
 }
 
 void LockService::StopWithoutLeaving(bool is_forced, AnswerCallback done) {
@@ -419,13 +417,11 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
   if (!shutdown_.Begin(std::move(done), how)) return;
   holder_wait_ = wait;
   ScheduleWaitReport();
-  custodian_.Call<&Custodian::BeginLeave>(
-      custodian_.ReadClock(),
-      Custodian::LeaveTerms{.reason = reason,
-                            .hands_over = hands_over,
-                            .ends_embedder = wait == HolderWait::kNone});
+  custodian_.ReadClock();
+  custodian_.Step(LeaveBegun{{.reason = reason,
+                              .hands_over = hands_over,
+                              .ends_embedder = wait == HolderWait::kNone}});
   for (const auto& [token, grant] : grants_.all()) ReportIfUnread(*grant);
-  custodian_.CarryOut();
   LeaveIfDue();
 }
 
@@ -433,7 +429,7 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
 void LockService::ReportIfUnread(const Grant& grant) {
   if (holder_wait_ == HolderWait::kAsTold && grant.is_loss_told() &&
       !grant.was_read()) {
-    custodian_.Call<&Custodian::OnUnread>(grant.token());
+    custodian_.Step(ValidityUnread{grant.token()});
   }
 }
 
@@ -603,9 +599,7 @@ void LockService::Deliver(const RenewalDue& due) {
       (grant->is_cached() && cache_.RecallIfIdle(due.token))) {
     return GiveBack(*grant);
   }
-  custodian_.Call<&Custodian::OnProgress>(custodian_.TurnTime(), due.token,
-                                          grant->TakeProgress());
-  custodian_.CarryOut();
+  custodian_.StepInTurn(ProgressReported{due.token, grant->TakeProgress()});
 }
 
 void LockService::OnStanding(const AnnounceStanding& standing) {
@@ -623,7 +617,7 @@ void LockService::OnStanding(const AnnounceStanding& standing) {
 
 void LockService::OnSession(const AnnounceSession& session) {
   grants_.OnSession(session);
-  custodian_.Call<&Custodian::OnSession>(session);
+  custodian_.Step(session);
 }
 
 void LockService::OnLeaveRefused(const LeaveRefused& refused) {
@@ -631,7 +625,7 @@ void LockService::OnLeaveRefused(const LeaveRefused& refused) {
   if (!shutdown_.has_begun()) {
     gate_.NoteStaying();
     if (!drain_.has_begun()) work_.Reopen();
-    custodian_.Call<&Custodian::Stay>();
+    custodian_.Step(refused);
   }
   LogLeaveRefused(driver_->log(), refused.reason);
   Answer refusal = RefuseToLeave(refused.reason);

@@ -250,7 +250,7 @@ class LockService : private EngineDriver::Delegate,
     custodian_.OnAnswer(request, std::move(answer));
   }
   void OnHolderNotified(const NotifyHolder& notice) override {
-    custodian_.OnNotice(notice);
+    custodian_.StepInTurn(notice);
   }
   void OnSession(const AnnounceSession& session) override;
   void OnStanding(const AnnounceStanding& standing) override;

@@ -6,6 +6,7 @@
 #include "engine/agent/access.h"
 #include "engine/base/check.h"
 #include "engine/base/checksum.h"
+#include "engine/base/overloaded.h"
 #include "engine/node/node.h"
 
 namespace cachalot::sim {
@@ -32,7 +33,7 @@ Agent::Agent(HostId host, const CustodianOptions& options, Judge* judge)
       remote_max_(options.limits.remote_connections * 8 / 7 + 1) {}
 
 void Agent::Embed(const World& world, Chance chance) {
-  embedder_.emplace(world, host_, chance, judge_, &custodian_);
+  embedder_.emplace(world, host_, chance, judge_, step_);
   due_ = world.now();
 }
 
@@ -48,11 +49,32 @@ EmbeddedCaller& Agent::Call(const World& world) {
   return caller_;
 }
 
-void Agent::TellEmbedder(const World& world) {
-  if (custodian_.for_embedder().empty()) return;
-  for (EmbedderEvent& event : std::exchange(custodian_.for_embedder(), {})) {
+void Agent::Step(const Now& now, AgentEvent&& event) {
+  spare_ = custodian_.Step(now, std::move(event), std::move(spare_));
+  for (AgentAction& action : spare_) {
+    std::visit(
+        Overloaded{
+            [this](RequestSubmitted& submitted) {
+              submissions_.push_back(std::move(submitted));
+            },
+            [this](RequestWithdrawn withdrawn) {
+              withdrawals_.push_back(withdrawn.request);
+            },
+            [this](SendReply& send) { replies_.push_back(std::move(send)); },
+            [this](ForgetClient forget) { closed_.erase(forget.connection); },
+            [this](TellEmbedder& tell) {
+              undelivered_.push_back(std::move(tell.event));
+            },
+            [](LogChange&) {}},
+        action);
+  }
+}
+
+void Agent::DeliverToEmbedder(const World& world) {
+  if (undelivered_.empty()) return;
+  for (EmbedderEvent& event : std::exchange(undelivered_, {})) {
     if (caller_.Owns(event)) {
-      caller_.Hear(std::move(event), notices_);
+      caller_.Hear(world.Read(host_), std::move(event), notices_);
     } else {
       embedder_.value().Hear(world, event);
     }
@@ -64,7 +86,7 @@ void Agent::Stepped(const World& world, const Actions& actions) {
   bool has_news = false;
   for (const Action& action : actions) {
     if (const auto* session = std::get_if<AnnounceSession>(&action)) {
-      custodian_.OnSession(*session);
+      Step(world.Read(host_), *session);
       if (embedder_.has_value()) embedder_->OnSession(*session);
       has_news = true;
     } else if (const auto* answer = std::get_if<AnswerRequest>(&action)) {
@@ -76,7 +98,7 @@ void Agent::Stepped(const World& world, const Actions& actions) {
       }
       const RequestId number = own->second;
       world_numbers_.erase(number);
-      custodian_.OnAnswer(world.Read(host_), number, Answer(answer->answer));
+      Step(world.Read(host_), AnswerRequest{number, answer->answer});
       const Custody* const granted = custodian_.FindGrant(answer->answer.token);
       if (granted == nullptr || granted->request != number) {
         own_numbers_.erase(own);
@@ -84,7 +106,7 @@ void Agent::Stepped(const World& world, const Actions& actions) {
       has_news = has_work_ = true;
     } else if (const auto* notice = std::get_if<NotifyHolder>(&action)) {
       if (!notice->anchor.IsNone()) {
-        custodian_.OnNotice(world.Read(host_), *notice);
+        Step(world.Read(host_), *notice);
         has_news = has_work_ = true;
       }
       const auto own = own_numbers_.find(notice->request);
@@ -99,15 +121,15 @@ void Agent::Stepped(const World& world, const Actions& actions) {
         if (embedder_.has_value() && !has_left)
           embedder_->EndUse(world, notice->token);
       }
-      custodian_.OnNotice(world.Read(host_), translated);
+      Step(world.Read(host_), translated);
       has_news = has_work_ = true;
     } else if (const auto* standing = std::get_if<AnnounceStanding>(&action)) {
       standing_ = *standing;
-    } else if (std::holds_alternative<LeaveRefused>(action)) {
-      custodian_.Stay();
+    } else if (const auto* refused = std::get_if<LeaveRefused>(&action)) {
+      Step(world.Read(host_), *refused);
       is_leaving_ = false;
     }
-    TellEmbedder(world);
+    DeliverToEmbedder(world);
   }
   if (has_news && has_had_clients_) TellPromises(world);
   // The clocks may have jumped, or the process may have been resumed.
@@ -137,10 +159,10 @@ void Agent::TellPromises(const World& world) {
 void Agent::BeginLeave(const World& world, const LeaveRequested& how,
                        bool hands_over) {
   if (hands_over && embedder_.has_value()) embedder_->ShutDown(world);
-  custodian_.BeginLeave(
-      world.Read(host_),
-      {standing_.was_kicked ? LossReason::kKicked : LossReason::kLeft,
-       hands_over, /*ends_embedder=*/hands_over});
+  Step(world.Read(host_),
+       LeaveBegun{
+           {standing_.was_kicked ? LossReason::kKicked : LossReason::kLeft,
+            hands_over, /*ends_embedder=*/hands_over}});
   leaves_.push_back(how);
   is_leaving_ = has_work_ = true;
   due_ = world.now();
@@ -156,12 +178,12 @@ void Agent::RunTurn(World& world) {
     Handle(world, now, std::move(incoming));
   }
   if (embedder_.has_value() && embedder_->due() <= world.now()) {
-    TellEmbedder(world);
+    DeliverToEmbedder(world);
     embedder_->Act(world);
-    TellEmbedder(world);
+    DeliverToEmbedder(world);
   }
-  custodian_.OnTime(now);
-  TellEmbedder(world);
+  Step(now, TurnEnded());
+  DeliverToEmbedder(world);
   Submit(world);
   if (recounts) custodian_.CheckInvariants();
   if (!leaves_.empty() && custodian_.MayLeave(now)) {
@@ -177,7 +199,7 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   if (std::holds_alternative<Opened>(incoming.what))
     return Accept(now, incoming);
   if (std::holds_alternative<Died>(incoming.what)) {
-    return custodian_.OnDied(now, id);
+    return Step(now, ClientDied{id});
   }
   const ClientConnection* const client = custodian_.FindClient(id);
   if (client == nullptr || !client->is_open)
@@ -186,18 +208,18 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   ClientRequest request =
       ToClientRequest(std::get<LocalRequest>(std::move(incoming.what)));
   if (request.is_greeting) {
-    custodian_.OnHeard(now, id, /*greets=*/true);
+    Step(now, ClientHeard{id, /*greets=*/true});
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
     reply.greeting.Make() = Greet(world);
     reply.greeting->scopes = {client->identity.principal == kRestrictedPrincipal
                                   ? kUnrestrictedPrefix
                                   : ""};
-    return custodian_.replies().push_back({id, std::move(reply)});
+    return replies_.push_back({id, std::move(reply)});
   }
   if (client->identity.principal == kRestrictedPrincipal) {
     if (std::string denial = FindDenial(request, DenyToRestricted);
         !denial.empty()) {
-      return custodian_.replies().push_back(
+      return replies_.push_back(
           {id,
            {.id = request.id,
             .answer = {.outcome = Outcome::kInvalid, .text = std::move(denial)},
@@ -211,7 +233,7 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   if (request.is_portable) request.holder = name ^ request.secret;
   if (auto* const pass = request.as<PassLock>())
     pass->terms.holder = name ^ pass->terms.secret;
-  custodian_.OnRequest(now, id, std::move(request));
+  Step(now, MakeRequestEvent(id, std::move(request)));
 }
 
 void Agent::Accept(const Now& now, const Incoming& incoming) {
@@ -226,16 +248,16 @@ void Agent::Accept(const Now& now, const Incoming& incoming) {
     remote_.insert(id);
   }
   has_had_clients_ = true;
-  custodian_.OnConnected(now, id, incoming.identity, SharedBytes());
-  if (incoming.has_lifeline) custodian_.OnLifeline(id);
-  if (!incoming.is_direct) custodian_.OnProxied(id);
+  Step(now, ClientConnected{id, incoming.identity});
+  if (incoming.has_lifeline) Step(now, LifelineReceived{id});
+  if (!incoming.is_direct) Step(now, ProxyDetected{id});
 }
 
 void Agent::Close(const Now& now, ConnectionId id) {
   closes_.push_back(id);
   remote_.erase(id);
   closed_.insert(id);
-  custodian_.OnDisconnected(now, id);
+  Step(now, ClientDisconnected{id});
 }
 
 Greeting Agent::Greet(const World& world) const {
@@ -250,21 +272,18 @@ Greeting Agent::Greet(const World& world) const {
 }
 
 void Agent::Submit(World& world) {
-  CallTable::Output output = std::exchange(custodian_.output(), {});
-  for (RequestSubmitted& submitted : output.submissions) {
+  const std::vector<RequestId> withdrawals = std::exchange(withdrawals_, {});
+  for (RequestSubmitted& submitted : std::exchange(submissions_, {})) {
     const RequestId number =
         world.SubmitToNode(host_, std::move(submitted.body));
     own_numbers_[number] = submitted.request;
     world_numbers_[submitted.request] = number;
   }
-  for (const RequestId own : output.withdrawals) {
+  for (const RequestId own : withdrawals) {
     const auto number = world_numbers_.find(own);
     if (number != world_numbers_.end())
       world.WithdrawFromNode(host_, number->second);
   }
-  custodian_.changes().clear();
-  for (const ConnectionId id : std::exchange(custodian_.forgotten(), {}))
-    closed_.erase(id);
   for (const ConnectionId id : closed_)
     CHECK(custodian_.FindClient(id) != nullptr) << "connection " << id;
 }

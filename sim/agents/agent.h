@@ -66,16 +66,18 @@ class Agent {
     return !notices_.empty() || !replies().empty() || !closes_.empty();
   }
   // To be moved from, and cleared.
-  std::vector<SendReply>& replies() { return custodian_.replies(); }
+  std::vector<SendReply>& replies() { return replies_; }
   std::vector<ConnectionId>& closes() { return closes_; }
 
  private:
+  // Keeps each action for the moment at which a real process carries it out.
+  void Step(const Now& now, AgentEvent&& event);
   void Handle(const World& world, const Now& now, Incoming&& incoming);
   void Accept(const Now& now, const Incoming& incoming);
   void Close(const Now& now, ConnectionId id);
   Greeting Greet(const World& world) const;
   void Submit(World& world);
-  void TellEmbedder(const World& world);
+  void DeliverToEmbedder(const World& world);
   RealInstant FindDue(const World& world) const;
   void TellPromises(const World& world);
 
@@ -83,8 +85,16 @@ class Agent {
   Judge* judge_;
   Custodian custodian_;
   size_t remote_max_;  // with the spare ones
+  const StepAgent step_ = [this](const Now& now, AgentEvent&& event) {
+    Step(now, std::move(event));
+  };
+  AgentActions spare_;
+  std::vector<RequestSubmitted> submissions_;
+  std::vector<RequestId> withdrawals_;
+  std::vector<SendReply> replies_;
+  std::vector<EmbedderEvent> undelivered_;
   std::optional<EmbeddedProgram> embedder_;
-  EmbeddedCaller caller_{host_, &custodian_};
+  EmbeddedCaller caller_{host_, step_};
   std::vector<Notice> notices_;
   std::vector<Incoming> inbox_;
   RealInstant due_ = RealInstant::Never();

@@ -11,39 +11,41 @@ namespace cachalot::sim {
 
 void EmbeddedCaller::Submit(const Now& now, RequestId request, Request&& body) {
   const auto ask = [&](auto what) {
-    custodian_->OnRequest(now, kEmbedder,
-                          {.id = request.value(), .what = std::move(what)});
+    step_(now,
+          RequestReceived{kEmbedder,
+                          {.id = request.value(), .what = std::move(what)}});
   };
   const auto ask_of = [&](const auto& lock, auto what) {
     ask(GrantRequest{lock.key, lock.token, "", std::move(what)});
   };
   std::visit(
-      Overloaded{[&](AcquireRequest& lock) {
-                   CHECK(!lock.portable.is_set())
-                       << "only a client of an agent has portable grants";
-                   acquires_[request] = lock.key;
-                   custodian_->OnRequest(
-                       now, kEmbedder,
-                       EmbeddedAcquire(request, std::move(lock), std::nullopt));
-                 },
-                 [&](RenewRequest& lock) {
-                   ask_of(lock, GrantRequest::Renew{{.ttl = lock.ttl}});
-                 },
-                 [&](ReleaseRequest& lock) {
-                   ask_of(lock, GrantRequest::Release{lock.heir, lock.is_lost});
-                 },
-                 [&](SetValueRequest& lock) {
-                   ask_of(lock, GrantRequest::Write{lock.value, lock.stays,
-                                                    lock.number});
-                 },
-                 [&](WatchRequest& watch) { ask(std::move(watch)); },
-                 [&](auto& other) { ask(ClusterRequest{std::move(other)}); }},
+      Overloaded{
+          [&](AcquireRequest& lock) {
+            CHECK(!lock.portable.is_set())
+                << "only a client of an agent has portable grants";
+            acquires_[request] = lock.key;
+            step_(now, RequestReceived{kEmbedder,
+                                       EmbeddedAcquire(request, std::move(lock),
+                                                       std::nullopt)});
+          },
+          [&](RenewRequest& lock) {
+            ask_of(lock, GrantRequest::Renew{{.ttl = lock.ttl}});
+          },
+          [&](ReleaseRequest& lock) {
+            ask_of(lock, GrantRequest::Release{lock.heir, lock.is_lost});
+          },
+          [&](SetValueRequest& lock) {
+            ask_of(lock,
+                   GrantRequest::Write{lock.value, lock.stays, lock.number});
+          },
+          [&](WatchRequest& watch) { ask(std::move(watch)); },
+          [&](auto& other) { ask(ClusterRequest{std::move(other)}); }},
       body);
 }
 
 void EmbeddedCaller::Withdraw(const Now& now, RequestId request) {
-  custodian_->OnRequest(now, kEmbedder,
-                        {.what = WithdrawWait{request.value()}});
+  step_(now,
+        RequestReceived{kEmbedder, {.what = WithdrawWait{request.value()}}});
 }
 
 bool EmbeddedCaller::Owns(const EmbedderEvent& event) const {
@@ -53,7 +55,8 @@ bool EmbeddedCaller::Owns(const EmbedderEvent& event) const {
   return change != nullptr && grants_.contains(change->token);
 }
 
-void EmbeddedCaller::Hear(EmbedderEvent&& event, std::vector<Notice>& notices) {
+void EmbeddedCaller::Hear(const Now& now, EmbedderEvent&& event,
+                          std::vector<Notice>& notices) {
   if (auto* const answered = std::get_if<AnswerRequest>(&event)) {
     if (answered->request == RequestId()) return;  // of a withdrawal
     const auto key = acquires_.extract(answered->request);
@@ -67,7 +70,7 @@ void EmbeddedCaller::Hear(EmbedderEvent&& event, std::vector<Notice>& notices) {
   if (change.belief == Belief::kLost) {
     grants_.erase(change.token);
   } else if (change.reason != LossReason::kNone) {
-    custodian_->OnUnread(change.token);
+    step_(now, ValidityUnread{change.token});
   }
   notices.push_back({host_, std::move(change)});
 }

@@ -6,7 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/agent/custodian.h"
+#include "engine/agent/agent_action.h"
+#include "sim/agents/step_agent.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
@@ -19,20 +20,20 @@ class EmbeddedCaller {
   // Lower ids belong to the EmbeddedProgram of the same process.
   static constexpr RequestId kIdsAbove{uint64_t{1} << 40};
 
-  // `custodian` outlives this object.
-  EmbeddedCaller(HostId host, Custodian* custodian)
-      : host_(host), custodian_(custodian) {}
+  EmbeddedCaller(HostId host, StepAgent step)
+      : host_(host), step_(std::move(step)) {}
 
   void Submit(const Now& now, RequestId request, Request&& body);
   void Withdraw(const Now& now, RequestId request);
   // Whether the event is about a request or a grant of this caller.
   bool Owns(const EmbedderEvent& event) const;
   // Adds it to `notices`. REQUIRES: Owns(event).
-  void Hear(EmbedderEvent&& event, std::vector<Notice>& notices);
+  void Hear(const Now& now, EmbedderEvent&& event,
+            std::vector<Notice>& notices);
 
  private:
   HostId host_;
-  Custodian* custodian_;
+  StepAgent step_;
   std::map<RequestId, std::string> acquires_;  // their keys
   std::map<FencingToken, std::pair<RequestId, std::string>> grants_;
 };

@@ -26,8 +26,9 @@ template <typename What>
 void EmbeddedProgram::Submit(const World& world, What what) {
   last_request_ = last_request_.Next();
   open_[last_request_];
-  custodian_->OnRequest(world.Read(host_), kEmbedder,
-                        {.id = last_request_.value(), .what = std::move(what)});
+  step_(world.Read(host_),
+        RequestReceived{
+            kEmbedder, {.id = last_request_.value(), .what = std::move(what)}});
 }
 
 void EmbeddedProgram::Act(const World& world) {
@@ -56,9 +57,9 @@ void EmbeddedProgram::Acquire(const World& world) {
       std::nullopt, absl::InfiniteDuration(), lock.ttl * 3 / 2});
   last_request_ = last_request_.Next();
   open_[last_request_] = lock.key;
-  custodian_->OnRequest(
-      world.Read(host_), kEmbedder,
-      EmbeddedAcquire(last_request_, std::move(lock), max_hold));
+  step_(world.Read(host_),
+        RequestReceived{kEmbedder, EmbeddedAcquire(last_request_,
+                                                   std::move(lock), max_hold)});
 }
 
 void EmbeddedProgram::Use(const World& world, FencingToken token, Held& held) {
@@ -147,13 +148,14 @@ void EmbeddedProgram::On(const World& world, const NotifyHolder& notice) {
   held.lease_end = std::max(held.lease_end, notice.lease_end);
   if (notice.reason == LossReason::kNone) return;
   held.must_stop = true;
-  if (!held.was_read) custodian_->OnUnread(notice.token);
+  if (!held.was_read) step_(world.Read(host_), ValidityUnread{notice.token});
 }
 
 void EmbeddedProgram::On(const World& world, const RenewalDue& due) {
   const auto held = held_.find(due.token);
-  custodian_->OnProgress(world.Read(host_), due.token,
-                         std::exchange(held->second.has_progress, false));
+  step_(world.Read(host_),
+        ProgressReported{due.token,
+                         std::exchange(held->second.has_progress, false)});
 }
 
 }  // namespace cachalot::sim

@@ -5,8 +5,10 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
-#include "engine/agent/custodian.h"
+#include "engine/agent/agent_action.h"
+#include "sim/agents/step_agent.h"
 #include "sim/judge/judge.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
@@ -18,13 +20,13 @@ namespace cachalot::sim {
 // end of the validity that it has read, even after it was told to stop.
 class EmbeddedProgram {
  public:
-  // `judge` and `custodian` outlive this object.
+  // `judge` outlives this object.
   EmbeddedProgram(const World& world, HostId host, Chance chance, Judge* judge,
-                  Custodian* custodian)
+                  StepAgent step)
       : host_(host),
         chance_(chance),
         judge_(judge),
-        custodian_(custodian),
+        step_(std::move(step)),
         due_(world.now()) {}
 
   RealInstant due() const { return due_; }
@@ -68,7 +70,7 @@ class EmbeddedProgram {
   HostId host_;
   Chance chance_;
   Judge* judge_;
-  Custodian* custodian_;
+  StepAgent step_;
   RealInstant due_;
   bool is_stopped_ = false;
   FastInstant session_end_;

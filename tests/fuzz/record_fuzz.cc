@@ -26,7 +26,7 @@ void TakeInput(const std::string& input) {
     if (const auto* event = std::get_if<Event>(&step->input)) {
       AppendEvent(step->now, *event, again);
     } else {
-      AppendCall(step->now, std::get<CustodianCall>(step->input), again);
+      AppendAgentEvent(step->now, std::get<AgentEvent>(step->input), again);
     }
   }
   CHECK(again.size() <= input.size());
@@ -40,10 +40,9 @@ std::vector<std::string> Corpus() {
     AppendEvent(Now(), event, block);
     AppendResult(HashActions({}), block);
   }
-  AppendCall(Now(),
-             CallOf<&Custodian::OnRequest>({}, Now(), kEmbedder,
-                                           {.what = RenewBatch{{{"key"}}}}),
-             block);
+  AppendAgentEvent(Now(),
+                   RequestReceived{kEmbedder, {.what = RenewBatch{{{"key"}}}}},
+                   block);
   // One block, "a", as a frame of RFC 8878 without compression.
   const std::string file(
       "\x0a\0\0\0\xf5\xff\xff\xff\x28\xb5\x2f\xfd\x20\1\x09\0\0a", 18);

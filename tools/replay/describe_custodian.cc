@@ -72,32 +72,33 @@ std::string DescribeValidity(absl::Duration time) {
 
 }  // namespace
 
-std::string DescribeCall(const CustodianCall& call) {
+std::string DescribeAgentEvent(const AgentEvent& event) {
   return std::visit(
-      Overloaded{
-          [](const CallOf<&Custodian::OnConnected>& parts) {
-            const auto& [method, now, id, identity, description] = parts;
-            return absl::StrCat(NameClient(id),
-                                " connects: ", description.view());
-          },
-          [](const CallOf<&Custodian::OnRequest>& parts) {
-            const auto& [method, now, id, request] = parts;
-            return absl::StrCat(NameClient(id), " asks #", ShortId(request.id),
-                                ": ", DescribeRequest(request));
-          },
-          [](const CallOf<&Custodian::OnDisconnected>& parts) {
-            return NameClient(std::get<ConnectionId>(parts)) + " disconnects";
-          },
-          [](const CallOf<&Custodian::OnDied>& parts) {
-            return NameClient(std::get<ConnectionId>(parts)) + " has exited";
-          },
-          [](const auto&) { return std::string(); }},
-      call);
+      Overloaded{[](const ClientConnected& what) {
+                   return absl::StrCat(NameClient(what.connection),
+                                       " connects: ", what.description.view());
+                 },
+                 [](const RequestReceived& what) {
+                   return absl::StrCat(NameClient(what.connection), " asks #",
+                                       ShortId(what.request.id), ": ",
+                                       DescribeRequest(what.request));
+                 },
+                 [](const ClientDisconnected& what) {
+                   return NameClient(what.connection) + " disconnects";
+                 },
+                 [](const ClientDied& what) {
+                   return NameClient(what.connection) + " has exited";
+                 },
+                 [](const auto&) { return std::string(); }},
+      event);
 }
 
-std::vector<std::string> DescribeReplies(Custodian& custodian) {
+std::vector<std::string> DescribeReplies(const AgentActions& actions) {
   std::vector<std::string> lines;
-  for (const auto& [connection, reply] : custodian.replies()) {
+  for (const AgentAction& action : actions) {
+    const auto* const send = std::get_if<SendReply>(&action);
+    if (send == nullptr) continue;
+    const auto& [connection, reply] = *send;
     std::string& line = lines.emplace_back(absl::StrCat(
         NameClient(connection), " gets #", ShortId(reply.id), ": ",
         Describer::Describe(reply.answer), DescribeValidity(reply.belief)));

@@ -4,15 +4,15 @@
 #include <string>
 #include <vector>
 
-#include "engine/agent/custodian.h"
-#include "engine/record/custodian_calls.h"
+#include "engine/agent/agent_action.h"
+#include "engine/agent/agent_event.h"
 
 namespace cachalot::tools {
 
-// One line of a trace. Empty for a call that the node's own lines show.
-std::string DescribeCall(const CustodianCall& call);
+// One line of a trace. Empty for an event that the node's own lines show.
+std::string DescribeAgentEvent(const AgentEvent& event);
 // One line for each reply to a client.
-std::vector<std::string> DescribeReplies(Custodian& custodian);
+std::vector<std::string> DescribeReplies(const AgentActions& actions);
 
 }  // namespace cachalot::tools
 

@@ -60,7 +60,7 @@ class Replays : private sim::Scene, private Observer {
   void ReadNext(Member& member);
   absl::Status Step(Member& member);
   absl::Status StepNode(Member& member, const Event& event);
-  absl::Status StepCustodian(Member& member, const CustodianCall& call);
+  absl::Status StepCustodian(Member& member, const AgentEvent& event);
   // False for the step in which the process terminated, unless that is to be
   // repeated.
   bool MayStep(const Member& member) const;
@@ -184,8 +184,7 @@ absl::Status Replays::Step(Member& member) {
   const auto* const event = std::get_if<Event>(&replay.next().input);
   return event != nullptr
              ? StepNode(member, *event)
-             : StepCustodian(member,
-                             std::get<CustodianCall>(replay.next().input));
+             : StepCustodian(member, std::get<AgentEvent>(replay.next().input));
 }
 
 bool Replays::MayStep(const Member& member) const {
@@ -195,13 +194,14 @@ bool Replays::MayStep(const Member& member) const {
   return arguments_.repeats_failure;
 }
 
-absl::Status Replays::StepCustodian(Member& member, const CustodianCall& call) {
+absl::Status Replays::StepCustodian(Member& member, const AgentEvent& event) {
   const bool traces = is_shown_ && arguments_.trace;
-  if (traces) Trace(member, DescribeCall(call));
+  if (traces) Trace(member, DescribeAgentEvent(event));
   if (!MayStep(member)) return absl::OkStatus();
   absl::Status status = member.replay->Step().status();
   if (!status.ok() || !traces) return status;
-  for (const std::string& line : DescribeReplies(*member.replay->custodian()))
+  for (const std::string& line :
+       DescribeReplies(member.replay->agent_actions()))
     Trace(member, line);
   return status;
 }

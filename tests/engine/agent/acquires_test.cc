@@ -45,7 +45,7 @@ class AgentAcquiresTest : public CustodianTest {
 
 TEST_F(AgentAcquiresTest, TheNodeLearnsWhoAsks) {
   const ConnectionId web(3);
-  custodian_.OnConnected(now_, web, {}, SharedBytes("web-1"));
+  custodian_.Step(now_, ClientConnected{web, {}, SharedBytes("web-1")});
   Send(web, Acquire());
   const AcquireRequest& asked = Last<AcquireRequest>();
   EXPECT_EQ(asked.client.view(), "web-1");
@@ -80,7 +80,8 @@ TEST_F(AgentAcquiresTest, TheIdOfAnOpenWaitStaysWithThatWait) {
   const uint64_t id = Ask(kOwn, "key");
   const auto reuse_id = [&](RequestBody what) {
     replies_.clear();
-    custodian_.OnRequest(now_, kOwn, {.id = id, .what = std::move(what)});
+    custodian_.Step(now_,
+                    RequestReceived{kOwn, {.id = id, .what = std::move(what)}});
     Pass();
   };
   reuse_id(WatchRequest());
@@ -123,7 +124,7 @@ TEST_F(AgentAcquiresTest, TheLimitOfAnOwnerCountsLocksAndWaitsButNoAnchors) {
 TEST_F(AgentAcquiresTest, ARefusalIsRecordedForTheOperator) {
   Start({.watches = 1});
   const ConnectionId web(3);
-  custodian_.OnConnected(now_, web, {}, SharedBytes("web-1"));
+  custodian_.Step(now_, ClientConnected{web, {}, SharedBytes("web-1")});
   Watch(kOwn);
   Pass(absl::Seconds(1));
   EXPECT_EQ(OutcomeOf(Watch(web)), Outcome::kBusy);
@@ -187,8 +188,8 @@ TEST_F(AgentAcquiresTest, ARetryTakesOverItsGrantUntilThatIsRevoked) {
 }
 
 TEST_F(AgentAcquiresTest, BeforeTheFirstSessionACancellationGoesToTheNode) {
-  custodian_ = Custodian(CustodianOptions());
-  custodian_.OnConnected(now_, kOwn, {}, SharedBytes());
+  custodian_ = DrivenCustodian();
+  custodian_.Step(now_, ClientConnected{kOwn, {}});
   Cancel("key");
   EXPECT_TRUE(HasReleased());
 }
@@ -229,7 +230,7 @@ TEST_F(AgentAcquiresTest, TheEndOfAReplacedCopyIsNoNotice) {
 }
 
 TEST_F(AgentAcquiresTest, ABackgroundWaitEndsWithItsLifeline) {
-  custodian_.OnLifeline(kOwn);
+  custodian_.Step(now_, LifelineReceived{kOwn});
   AskInBackground();
   Kill(kOwn);
   EXPECT_EQ(CountWithdrawals(), 1);
@@ -238,7 +239,7 @@ TEST_F(AgentAcquiresTest, ABackgroundWaitEndsWithItsLifeline) {
 }
 
 TEST_F(AgentAcquiresTest, ABackgroundGrantEndsWithItsLifeline) {
-  custodian_.OnLifeline(kOwn);
+  custodian_.Step(now_, LifelineReceived{kOwn});
   AskInBackground();
   Grant();
   Kill(kOwn);
@@ -250,7 +251,7 @@ TEST_F(AgentAcquiresTest, ABackgroundGrantEndsWithItsLifeline) {
 TEST_F(AgentAcquiresTest, AWaitEndsOneLeaseAfterTheLastRequest) {
   for (const bool in_background : {false, true}) {
     Start({});
-    custodian_.OnHeard(now_, kOwn, /*greets=*/!in_background);
+    custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/!in_background});
     in_background ? AskInBackground() : Ask(kOwn, "key");
     EXPECT_EQ(custodian_.NextDeadline().fast, now_.fast + absl::Seconds(1));
     PassSeconds(10);
@@ -266,7 +267,7 @@ TEST_F(AgentAcquiresTest, AWaitEndsOneLeaseAfterTheLastRequest) {
 }
 
 TEST_F(AgentAcquiresTest, AClientThatNeverGreetsMayWaitInSilence) {
-  custodian_.OnHeard(now_, kOwn, /*greets=*/true);
+  custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/true});
   Watch(kOwn);
   Ask(kOther, "key");
   PassSeconds(40);
@@ -274,7 +275,7 @@ TEST_F(AgentAcquiresTest, AClientThatNeverGreetsMayWaitInSilence) {
 }
 
 TEST_F(AgentAcquiresTest, SilenceDoesNotShortenTheTimeToReconnect) {
-  custodian_.OnHeard(now_, kOwn, /*greets=*/true);
+  custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/true});
   Ask(kOwn, "key");
   PassSeconds(29);
   Close(kOwn);

@@ -52,10 +52,10 @@ class AttachedLocksTest : public CustodianTest {
   }
   void Report(SharedReport report) { Reply(Renewed(std::move(report))); }
   void RevokeLock() {
-    custodian_.OnNotice(now_, {.token = kLock,
-                               .belief = Belief::kSuspect,
-                               .reason = LossReason::kRevoked,
-                               .anchor = kAnchor});
+    custodian_.Step(now_, NotifyHolder{.token = kLock,
+                                       .belief = Belief::kSuspect,
+                                       .reason = LossReason::kRevoked,
+                                       .anchor = kAnchor});
     Pass();
   }
   void DetachLock() {
@@ -70,9 +70,9 @@ class AttachedLocksTest : public CustodianTest {
   // The table's notice is the first event after `stall`.
   void DepartAfter(absl::Duration stall) {
     now_ = {.slow = now_.slow + stall, .fast = now_.fast + stall};
-    custodian_.OnNotice(
-        now_,
-        {.token = kLock, .reason = LossReason::kMoved, .anchor = kAnchor});
+    custodian_.Step(now_, NotifyHolder{.token = kLock,
+                                       .reason = LossReason::kMoved,
+                                       .anchor = kAnchor});
     Pass();
   }
 
@@ -91,9 +91,9 @@ TEST_F(AttachedLocksTest, ASharedRenewalMovesItsAnchorAtMostOnce) {
 
 TEST_F(AttachedLocksTest, ADetachedLockOutlastsASessionButNotItsCluster) {
   const auto open = [this](const SessionId& session) {
-    custodian_.OnSession({.session = session,
-                          .belief_end = now_.fast + kLease,
-                          .features = kAllFeatures});
+    custodian_.Step(now_, AnnounceSession{.session = session,
+                                          .belief_end = now_.fast + kLease,
+                                          .features = kAllFeatures});
   };
   open({NodeId{1, 1}, 1});
   Share();
@@ -166,7 +166,7 @@ TEST_F(AttachedLocksTest, AClosedClientsLockEndsAlthoughItsAnchorIsReleased) {
               .token = kAnchor,
               .secret = 7});
   Complete();
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   Pass();
   EXPECT_GT(Last<AcquireRequest>().ttl, absl::Minutes(59));
   Reply({.outcome = Outcome::kOk, .lease_end = now_.fast + lease_});
@@ -185,7 +185,7 @@ TEST_F(AttachedLocksTest, ARenewalTellsOfARevocationWhoseNoticeWasLost) {
   EXPECT_EQ(custodian_.locks_lost(), 1);
   Pass(kLease);
   EXPECT_EQ(custodian_.locks_lost(), 1);
-  EXPECT_EQ(custodian_.changes().back().reason, LossReason::kRevoked);
+  EXPECT_EQ(custodian_.changes.back().reason, LossReason::kRevoked);
   EXPECT_EQ(custodian_.grant_count(), 0);
 }
 
@@ -197,14 +197,14 @@ TEST_F(AttachedLocksTest, LocksExpireWithTheLeaseAlthoughTheAnchorLasts) {
   Pass(kLease / 2);
   Pass();
   EXPECT_EQ(custodian_.locks_lost(), 1);
-  EXPECT_EQ(custodian_.changes().back().key, "key");
+  EXPECT_EQ(custodian_.changes.back().key, "key");
 }
 
 TEST_F(AttachedLocksTest, ALockHasExpiredIfTheTableSaysSoBeforeTheTimer) {
   Share();
   DepartAfter(kLease);
   EXPECT_EQ(custodian_.locks_lost(), 1);
-  EXPECT_EQ(custodian_.changes().back().reason, LossReason::kExpired);
+  EXPECT_EQ(custodian_.changes.back().reason, LossReason::kExpired);
 }
 
 TEST_F(AttachedLocksTest, ALockThatLeavesAValidLeaseHasMoved) {
@@ -214,7 +214,7 @@ TEST_F(AttachedLocksTest, ALockThatLeavesAValidLeaseHasMoved) {
   Report({.is_renewed = true, .size = 1});
   DepartAfter(kLease / 2);
   EXPECT_EQ(custodian_.locks_lost(), 0);
-  EXPECT_EQ(custodian_.changes().back().reason, LossReason::kMoved);
+  EXPECT_EQ(custodian_.changes.back().reason, LossReason::kMoved);
 }
 
 TEST_F(AttachedLocksTest, ALockThatReturnsAfterAnOvertakenMoveStaysPortable) {
@@ -253,8 +253,9 @@ TEST_F(AttachedLocksTest, ALatePageDoesNotBringBackWhatHasLeft) {
   const FencingToken other(3);
   RenewShared({.detach = {kLock}});
   Report({.is_renewed = true, .size = 2});
-  custodian_.OnNotice(
-      now_, {.token = other, .reason = LossReason::kMoved, .anchor = kAnchor});
+  custodian_.Step(now_, NotifyHolder{.token = other,
+                                     .reason = LossReason::kMoved,
+                                     .anchor = kAnchor});
   Reply({.outcome = Outcome::kOk, .locks = {{"key", kLock}, {"other", other}}});
   EXPECT_EQ(custodian_.grant_count(), 0);
 }
@@ -292,7 +293,7 @@ TEST_F(AttachedLocksTest, LateNewsOfALeaseDoesNotTakeALockFromTheNode) {
 
 TEST_F(AttachedLocksTest, ALockThatIsListedDuringALeaveIsRevoked) {
   TakeOver();
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   Reply({.outcome = Outcome::kOk, .locks = {{"key", kLock}}});
   EXPECT_EQ(lock().revocation, LossReason::kLeft);
 }
@@ -380,15 +381,15 @@ TEST_F(AttachedLocksTest, AnAnchorIsNeitherLoggedNorCountedAsLost) {
   Share();
   Notify(Belief::kLost, LossReason::kExpired);
   EXPECT_EQ(custodian_.locks_lost(), 1);
-  EXPECT_EQ(custodian_.changes().size(), 1);
+  EXPECT_EQ(custodian_.changes.size(), 1);
 }
 
 TEST_F(AttachedLocksTest, TheHolderOfAWantedAnchorIsAskedToRenew) {
   Share();
-  custodian_.OnNotice(now_, {.request = request_,
-                             .token = kAnchor,
-                             .belief = Belief::kHeld,
-                             .is_wanted = true});
+  custodian_.Step(now_, NotifyHolder{.request = request_,
+                                     .token = kAnchor,
+                                     .belief = Belief::kHeld,
+                                     .is_wanted = true});
   EXPECT_EQ(replies_.at(Listen(kOwn)).leases.at(0).outcome,
             Outcome::kUnavailable);
 }

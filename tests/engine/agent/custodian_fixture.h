@@ -8,9 +8,9 @@
 #include <variant>
 #include <vector>
 
-#include "engine/agent/custodian.h"
 #include "engine/types/features.h"
 #include "gtest/gtest.h"
+#include "tests/engine/agent/driven_custodian.h"
 
 namespace cachalot {
 
@@ -26,23 +26,24 @@ class CustodianTest : public testing::Test {
   CustodianTest() { Start({}); }
 
   void Start(const AgentLimits& limits, uint32_t features = kAllFeatures) {
-    custodian_ = Custodian({.limits = limits});
+    custodian_ = DrivenCustodian({.limits = limits});
     is_portable_ = features != 0;
-    custodian_.OnSession({.belief_end = now_.fast + absl::Seconds(9),
-                          .validity_max = absl::Minutes(1),
-                          .features = features});
+    custodian_.Step(now_,
+                    AnnounceSession{.belief_end = now_.fast + absl::Seconds(9),
+                                    .validity_max = absl::Minutes(1),
+                                    .features = features});
     for (const ConnectionId id : {kOwn, kOther}) {
-      custodian_.OnConnected(
-          now_, id,
-          {.principal = 1, .process = id.value(), .caller = id.value()},
-          SharedBytes());
+      custodian_.Step(now_, ClientConnected{id,
+                                            {.principal = 1,
+                                             .process = id.value(),
+                                             .caller = id.value()}});
     }
   }
   void Pass(absl::Duration time = absl::ZeroDuration()) {
     now_ = {.slow = now_.slow + time, .fast = now_.fast + time};
-    custodian_.OnTime(now_);
+    custodian_.Step(now_, TurnEnded());
     if (last_id_ < 200) custodian_.CheckInvariants();  // it is slow
-    for (auto& [connection, reply] : std::exchange(custodian_.replies(), {})) {
+    for (auto& [connection, reply] : std::exchange(custodian_.replies, {})) {
       replies_[reply.id] = std::move(reply);
     }
   }
@@ -55,7 +56,7 @@ class CustodianTest : public testing::Test {
   // Unlike Send(), it does not make the request portable.
   uint64_t SendAsIs(ConnectionId id, ClientRequest request) {
     request.id = ++last_id_;
-    custodian_.OnRequest(now_, id, std::move(request));
+    custodian_.Step(now_, RequestReceived{id, std::move(request)});
     Pass();
     return last_id_;
   }
@@ -67,20 +68,19 @@ class CustodianTest : public testing::Test {
                      .secret = secret,
                      .idempotency_key = key});
   }
-  std::vector<RequestSubmitted>& submitted() {
-    return custodian_.output().submissions;
-  }
-  size_t CountWithdrawals() { return custodian_.output().withdrawals.size(); }
+  std::vector<RequestSubmitted>& submitted() { return custodian_.submissions; }
+  size_t CountWithdrawals() { return custodian_.withdrawals.size(); }
   // Grants the last acquire.
   void Grant() {
     token_ = FencingToken(++grants_);
     request_ = submitted().back().request;
     submitted().pop_back();
-    custodian_.OnAnswer(now_, request_,
-                        {.outcome = Outcome::kOk,
-                         .token = token_,
-                         .lease_end = now_.fast + lease_ - absl::Seconds(1),
-                         .is_portable = is_portable_});
+    custodian_.Step(
+        now_, AnswerRequest{request_,
+                            {.outcome = Outcome::kOk,
+                             .token = token_,
+                             .lease_end = now_.fast + lease_ - absl::Seconds(1),
+                             .is_portable = is_portable_}});
     Pass();
   }
   template <typename Body>
@@ -94,7 +94,7 @@ class CustodianTest : public testing::Test {
   void ReplyAt(size_t place, Answer answer) {
     const RequestId request = submitted().at(place).request;
     submitted().erase(submitted().begin() + static_cast<ptrdiff_t>(place));
-    custodian_.OnAnswer(now_, request, std::move(answer));
+    custodian_.Step(now_, AnswerRequest{request, std::move(answer)});
     Pass();
   }
   // These two answer the last request to the node.
@@ -135,23 +135,23 @@ class CustodianTest : public testing::Test {
         {.operation = kAwaitNotices, .lock = {.wait = kLease}, .secret = 7});
   }
   void Notify(Belief belief, LossReason reason, const std::string& text = "") {
-    custodian_.OnNotice(now_, {.request = request_,
-                               .token = token_,
-                               .belief = belief,
-                               .reason = reason,
-                               .text = text});
+    custodian_.Step(now_, NotifyHolder{.request = request_,
+                                       .token = token_,
+                                       .belief = belief,
+                                       .reason = reason,
+                                       .text = text});
     Pass();
   }
   Outcome OutcomeOf(uint64_t id) const {
     return replies_.at(id).answer.outcome;
   }
   void Close(ConnectionId id) {
-    custodian_.OnDisconnected(now_, id);
+    custodian_.Step(now_, ClientDisconnected{id});
     Pass();
   }
   void Kill(ConnectionId id) {
-    custodian_.OnDisconnected(now_, id);
-    custodian_.OnDied(now_, id);
+    custodian_.Step(now_, ClientDisconnected{id});
+    custodian_.Step(now_, ClientDied{id});
     Pass();
   }
   bool HasReleased() {
@@ -168,7 +168,7 @@ class CustodianTest : public testing::Test {
   RequestId request_;
   FencingToken token_;
   std::map<uint64_t, AgentReply> replies_;
-  Custodian custodian_{{}};
+  DrivenCustodian custodian_;
 };
 
 }  // namespace cachalot

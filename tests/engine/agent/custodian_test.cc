@@ -20,7 +20,7 @@ TEST_F(CustodianTest, AClosedConnectionProvesNothing) {
     Start({}, features);
     const absl::Duration promise = Hold();
     ASSERT_GT(promise, absl::Seconds(3));
-    custodian_.OnDisconnected(now_, kOwn);
+    custodian_.Step(now_, ClientDisconnected{kOwn});
     Pass(promise);
     EXPECT_FALSE(HasReleased());
     Pass(absl::Minutes(1));
@@ -30,7 +30,7 @@ TEST_F(CustodianTest, AClosedConnectionProvesNothing) {
 }
 
 TEST_F(CustodianTest, AWatchEndsAfterAMinuteOfSilence) {
-  custodian_.OnHeard(now_, kOwn, /*greets=*/true);
+  custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/true});
   const uint64_t id = Send(
       kOwn,
       {.operation = kWatch, .lock = {.key = "key", .wait = absl::Hours(1)}});
@@ -38,7 +38,7 @@ TEST_F(CustodianTest, AWatchEndsAfterAMinuteOfSilence) {
   EXPECT_FALSE(replies_.contains(id));
   Pass(absl::Seconds(1));
   EXPECT_EQ(OutcomeOf(id), Outcome::kUnavailable);
-  EXPECT_EQ(custodian_.output().withdrawals.size(), 1);
+  EXPECT_EQ(custodian_.withdrawals.size(), 1);
   Pass(absl::Seconds(1));
   EXPECT_EQ(custodian_.NextDeadline().fast, FastInstant::Never());
 }
@@ -63,7 +63,8 @@ TEST_F(CustodianTest, ASharedLeaseTakesOnlyItsHoldersLocksWithinItsShare) {
     const uint64_t id = Send(kOwn, std::move(request));
     Answer answer = {.outcome = Outcome::kOk};
     answer.shared.Make() = {.is_renewed = is_renewed, .size = 2};
-    custodian_.OnAnswer(now_, submitted().back().request, std::move(answer));
+    custodian_.Step(
+        now_, AnswerRequest{submitted().back().request, std::move(answer)});
     Pass();
     return replies_.at(id);
   };
@@ -98,7 +99,7 @@ TEST_F(CustodianTest, LeavingRepeatsRevocationsUntilEachIsDone) {
     Ask(kOwn, absl::StrCat("key", i));
     Grant();
   }
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   Pass(LeaseOptions().leave_timeout);
   Complete(Outcome::kUnknown);
   std::set<FencingToken> revoked;
@@ -114,7 +115,7 @@ TEST_F(CustodianTest, LeavingRepeatsRevocationsUntilEachIsDone) {
 TEST_F(CustodianTest, LeavingGivesUpItsRevocationsWithTheSession) {
   Hold();
   const FastInstant session_end = custodian_.grants().session_end();
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   Pass(LeaseOptions().leave_timeout);
   EXPECT_FALSE(custodian_.MayLeave(now_));
   EXPECT_EQ(custodian_.NextDeadline().fast, session_end);
@@ -128,10 +129,10 @@ TEST_F(CustodianTest, AnAnchorNeedsItsFeature) {
 }
 
 TEST_F(CustodianTest, ItsOwnStallIsNoSilenceOfAClient) {
-  custodian_.OnHeard(now_, kOwn, /*greets=*/true);
+  custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/true});
   const uint64_t id = Ask(kOwn, "key");
   Pass(2 * kLease);
-  custodian_.OnHeard(now_, kOwn, /*greets=*/true);
+  custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/true});
   Pass(absl::Seconds(1));
   EXPECT_FALSE(replies_.contains(id));
 }
@@ -139,7 +140,7 @@ TEST_F(CustodianTest, ItsOwnStallIsNoSilenceOfAClient) {
 TEST_F(CustodianTest, ALockThatCannotMoveStaysBoundToItsClosedConnection) {
   Start({}, 0);
   Hold();
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   Name(kOther, kRenew, 7);
   Pass(absl::Minutes(1));
   EXPECT_TRUE(HasReleased());
@@ -148,7 +149,7 @@ TEST_F(CustodianTest, ALockThatCannotMoveStaysBoundToItsClosedConnection) {
 // The retry may have been granted at another agent before.
 TEST_F(CustodianTest, AClosedConnectionWaitsForThePromisesOfOtherAgents) {
   Hold();
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   Pass(absl::Minutes(1));
   EXPECT_FALSE(HasReleased());
 }
@@ -157,8 +158,9 @@ TEST_F(CustodianTest, AKeepAliveLengthensNoPromise) {
   lease_ = absl::Hours(1);
   const FastInstant end = now_.fast + Hold();
   Pass(absl::Seconds(10));
-  custodian_.OnSession(
-      {.belief_end = now_.fast + absl::Seconds(9), .features = kAllFeatures});
+  custodian_.Step(now_,
+                  AnnounceSession{.belief_end = now_.fast + absl::Seconds(9),
+                                  .features = kAllFeatures});
   EXPECT_LE(now_.fast + replies_.at(Name(kOwn, kCheck, 7)).belief,
             end + absl::Milliseconds(1));
 }
@@ -182,7 +184,7 @@ TEST_F(CustodianTest, AnotherProcessOfTheUserIsNotTheHolder) {
 TEST_F(CustodianTest, AStrangerThatChecksAnOrphanDoesNotTakeItAlong) {
   Start({}, 0);
   Hold();
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   Name(kOther, kCheck, 8);
   Kill(kOther);
   EXPECT_FALSE(HasReleased());
@@ -194,10 +196,10 @@ TEST_F(CustodianTest, ARevocationIsToldAndWaitsForThePromise) {
   const uint64_t listener =
       Send(kOwn,
            {.operation = kAwaitNotices, .lock = {.wait = kLease}, .secret = 7});
-  custodian_.OnNotice(now_, {.request = request_,
-                             .token = token_,
-                             .belief = Belief::kSuspect,
-                             .reason = LossReason::kRevoked});
+  custodian_.Step(now_, NotifyHolder{.request = request_,
+                                     .token = token_,
+                                     .belief = Belief::kSuspect,
+                                     .reason = LossReason::kRevoked});
   Pass(promise);
   EXPECT_EQ(replies_.at(listener).leases.at(0).loss, LossReason::kRevoked);
   EXPECT_FALSE(HasReleased());
@@ -209,10 +211,10 @@ TEST_F(CustodianTest, AFastClockThatJumpsEndsNoPromise) {
   Start({}, 0);
   const absl::Duration promise = Hold();
   now_.fast = now_.fast + absl::Hours(1);
-  custodian_.OnNotice(now_, {.request = request_,
-                             .token = token_,
-                             .belief = Belief::kLost,
-                             .reason = LossReason::kExpired});
+  custodian_.Step(now_, NotifyHolder{.request = request_,
+                                     .token = token_,
+                                     .belief = Belief::kLost,
+                                     .reason = LossReason::kExpired});
   EXPECT_EQ(replies_.at(Name(kOwn, kCheck, 7)).loss, LossReason::kExpired);
   Pass(promise);
   EXPECT_FALSE(HasReleased());
@@ -229,7 +231,7 @@ TEST_F(CustodianTest, ALockThatCannotMoveIsPromisedWithinTheLeaveTimeout) {
 
 TEST_F(CustodianTest, ItLeavesWhenTheHolderHasReleased) {
   Hold();
-  custodian_.BeginLeave(now_, {.hands_over = false});
+  custodian_.Step(now_, LeaveBegun{{.hands_over = false}});
   Pass(absl::Seconds(1));
   EXPECT_FALSE(custodian_.MayLeave(now_));
   EXPECT_FALSE(HasReleased());
@@ -243,7 +245,7 @@ TEST_F(CustodianTest, ItUndoesAGrantThatItHasRefusedBeforeItLeaves) {
   for (const bool hands_over : {false, true}) {
     Start({});
     const uint64_t id = Ask(kOwn, "key");
-    custodian_.BeginLeave(now_, {.hands_over = hands_over});
+    custodian_.Step(now_, LeaveBegun{{.hands_over = hands_over}});
     Grant();
     EXPECT_EQ(replies_.at(id).answer.outcome, Outcome::kLeaving);
     EXPECT_FALSE(custodian_.MayLeave(now_));
@@ -256,11 +258,11 @@ TEST_F(CustodianTest, ItUndoesAGrantThatItHasRefusedBeforeItLeaves) {
 
 TEST_F(CustodianTest, AWaiterKeepsItsPlaceForAMomentWithoutItsConnection) {
   Ask(kOwn, "key");
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   Pass(Custodian::kReconnectGrace / 2);
-  EXPECT_TRUE(custodian_.output().withdrawals.empty());
+  EXPECT_TRUE(custodian_.withdrawals.empty());
   Pass(Custodian::kReconnectGrace / 2);
-  EXPECT_EQ(custodian_.output().withdrawals.size(), 1);
+  EXPECT_EQ(custodian_.withdrawals.size(), 1);
 }
 
 TEST_F(CustodianTest, ARetryGetsTheSameGrantWhileAVoterIsOld) {
@@ -335,9 +337,10 @@ TEST_F(CustodianTest, ManySmallReadsAreOpenAtATimeButFewLargeOnes) {
   for (int i = 0; i < 2000; ++i) Name(kOwn, kGet, 7);
   const auto answer_all = [&](size_t holders) {
     for (const RequestSubmitted& read : std::exchange(submitted(), {})) {
-      custodian_.OnAnswer(
-          now_, read.request,
-          {.outcome = Outcome::kOk, .locks = std::vector<LockInfo>(holders)});
+      custodian_.Step(now_,
+                      AnswerRequest{read.request,
+                                    {.outcome = Outcome::kOk,
+                                     .locks = std::vector<LockInfo>(holders)}});
     }
     Pass();
     return submitted().size();
@@ -372,7 +375,7 @@ TEST_F(CustodianTest, NoReleaseRacesWithARetryOfTheAcquire) {
     Start({});
     Ask(kOwn, "key");
     if (is_claimed) Grant();
-    custodian_.OnDisconnected(now_, kOwn);
+    custodian_.Step(now_, ClientDisconnected{kOwn});
     if (!is_claimed) Grant();
     Ask(kOther, "key");
     Pass(absl::Minutes(2));
@@ -442,12 +445,12 @@ TEST_F(CustodianTest,
   is_portable_ = false;
   Ask(kOther, "fixed", 8);
   Grant();
-  custodian_.BeginLeave(now_, {.hands_over = true});
+  custodian_.Step(now_, LeaveBegun{{.hands_over = true}});
   now_.fast = now_.fast + absl::Seconds(6);
   Pass();
   EXPECT_FALSE(custodian_.MayLeave(now_));
   EXPECT_TRUE(submitted().empty());
-  custodian_.Stay();
+  custodian_.Step(now_, LeaveRefused());
   EXPECT_TRUE(custodian_.MayLeave(now_));
   Pass(custodian_.NextDeadline().slow - now_.slow);
   EXPECT_TRUE(HasReleased());
@@ -455,11 +458,13 @@ TEST_F(CustodianTest,
 
 TEST_F(CustodianTest, UnreadNoticesAreLimitedInNumberAndAge) {
   NoticeBoard board;
-  ReplyQueue replies;
+  AgentOutbox replies;
   const auto fetch = [&] {
     board.Listen({.holder = 7}, {kOwn, 1}, now_.fast, replies);
     board.OnTime(now_.fast, replies);
-    return replies.ready().back().reply.leases;
+    AgentActions actions;
+    replies.Swap(actions);
+    return std::get<SendReply>(actions.back()).reply.leases;
   };
   for (uint64_t i = 0; i < limits::kLocksPerSessionMax + 2; ++i)
     board.Post(now_.fast, {.holder = 7}, LeaseReport{.token = FencingToken(i)});
@@ -487,7 +492,7 @@ TEST_F(CustodianTest, AJobIsRenewedFromItsFirstSignOfLifeUntilItsEnd) {
     Complete();
     Pass(kLease / 4 - absl::Milliseconds(1));
     EXPECT_TRUE(submitted().empty()) << "the job's own renewal counts";
-    if (sign == kCheck) custodian_.OnDisconnected(now_, kOwn);
+    if (sign == kCheck) custodian_.Step(now_, ClientDisconnected{kOwn});
     if (sign == kAwaitLoss) Notify(Belief::kSuspect, LossReason::kRevoked);
     if (sign == kRenew) Name(kOwn, kKeep, 7);
     Name(kOther, kCheck, 7);
@@ -500,8 +505,8 @@ TEST_F(CustodianTest, BehindAProxyOnlyALifelineKeepsTheLockOfASilentJob) {
   is_job_ = true;
   for (const bool has_lifeline : {false, true}) {
     Start({});
-    custodian_.OnProxied(kOwn);
-    if (has_lifeline) custodian_.OnLifeline(kOwn);
+    custodian_.Step(now_, ProxyDetected{kOwn});
+    if (has_lifeline) custodian_.Step(now_, LifelineReceived{kOwn});
     Hold();
     Name(kOwn, kCheck, 7);
     const FastInstant lease_end = now_.fast + kLease;
@@ -518,7 +523,7 @@ TEST_F(CustodianTest, AnUnclaimedGrantStaysIfItsHolderShowsUpInTime) {
   for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
     Start({}, features);
     Ask(kOwn, "key");
-    custodian_.OnDisconnected(now_, kOwn);
+    custodian_.Step(now_, ClientDisconnected{kOwn});
     Grant();
     is_portable_ ? Name(kOther, kCheck, 7) : Ask(kOther, "key");
     Pass(Custodian::kReconnectGrace);
@@ -531,7 +536,7 @@ TEST_F(CustodianTest, AnUnclaimedGrantStaysIfItsHolderShowsUpInTime) {
 
 TEST_F(CustodianTest, AnUnclaimedGrantThatIsRevokedIsUndoneAtOnce) {
   Ask(kOwn, "key");
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   Grant();
   Notify(Belief::kSuspect, LossReason::kRevoked);
   EXPECT_EQ(std::get<ReleaseRequest>(submitted().at(0).body).holder, 0);
@@ -540,7 +545,7 @@ TEST_F(CustodianTest, AnUnclaimedGrantThatIsRevokedIsUndoneAtOnce) {
 TEST_F(CustodianTest, AGrantThatIsAboutToBeUndoneIsNotPromised) {
   Start({}, /*features=*/0);
   Ask(kOwn, "key");
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   Grant();
   EXPECT_EQ(OutcomeOf(Name(kOther, kCheck, 7)), Outcome::kNotHeld);
 }
@@ -560,7 +565,7 @@ TEST_F(CustodianTest, AGrantThatRacesWithItsCancellationIsUndoneAtOnce) {
 TEST_F(CustodianTest, AWaiterThatDiesLosesItsPlaceAndItsGrantAtOnce) {
   Ask(kOwn, "key");
   Kill(kOwn);
-  EXPECT_EQ(custodian_.output().withdrawals.size(), 1);
+  EXPECT_EQ(custodian_.withdrawals.size(), 1);
   Grant();
   EXPECT_FALSE(std::get<ReleaseRequest>(submitted().at(0).body).is_lost);
 }
@@ -570,7 +575,7 @@ TEST_F(CustodianTest, ARetryKeepsItsPlaceUnlessTheClusterCannotRecognizeIt) {
     Start({.acquires = 1}, features);
     const uint64_t first = Ask(kOwn, "key");
     EXPECT_FALSE(replies_.contains(Ask(kOther, "key")));
-    EXPECT_EQ(custodian_.output().withdrawals.empty(), is_portable_);
+    EXPECT_EQ(custodian_.withdrawals.empty(), is_portable_);
     EXPECT_EQ(replies_.erase(first) == 0, is_portable_);
     submitted().pop_back();
     Complete(Outcome::kUnavailable);
@@ -595,7 +600,7 @@ TEST_F(CustodianTest, EveryAnswerAboutARevokedLockHasTheFirstReason) {
   Notify(Belief::kSuspect, LossReason::kRevoked, "hangs");
   Notify(Belief::kSuspect, LossReason::kLeft);
   Complete();
-  EXPECT_EQ(custodian_.changes().size(), 1);
+  EXPECT_EQ(custodian_.changes.size(), 1);
   const uint64_t lost = Name(kOwn, kAwaitLoss, 7);
   for (const uint64_t id :
        {renewal, warned, Name(kOwn, kRenew, 7), Name(kOwn, kKeep, 7),
@@ -613,7 +618,7 @@ TEST_F(CustodianTest, ALockEndsWithTheConnectionThatHasTakenItOver) {
   for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
     Start({}, features);
     Hold();
-    custodian_.OnDisconnected(now_, kOwn);
+    custodian_.Step(now_, ClientDisconnected{kOwn});
     EXPECT_EQ(OutcomeOf(Name(kOther, kCheck, 7)) == Outcome::kOk,
               !is_portable_);
     if (is_portable_) {
@@ -635,14 +640,14 @@ TEST_F(CustodianTest, ANoticeReachesTheLatestListenerOfItsHolder) {
   const uint64_t replaced = Listen(kOther);
   const uint64_t latest = Listen(kOwn);
   EXPECT_TRUE(replies_.contains(replaced));
-  custodian_.OnDisconnected(now_, kOther);
+  custodian_.Step(now_, ClientDisconnected{kOther});
   Pass(kLease);
   EXPECT_TRUE(replies_.contains(latest));
   Listen(kOwn);
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   Notify(Belief::kLost, LossReason::kExpired);
   const ConnectionId again(3);
-  custodian_.OnConnected(now_, again, {.principal = 1}, SharedBytes());
+  custodian_.Step(now_, ClientConnected{again, {.principal = 1}});
   EXPECT_FALSE(replies_.contains(Send(
       again,
       {.operation = kAwaitNotices, .lock = {.wait = kLease}, .secret = 6})));
@@ -651,8 +656,8 @@ TEST_F(CustodianTest, ANoticeReachesTheLatestListenerOfItsHolder) {
 
 TEST_F(CustodianTest, AnotherUserNeedsTheSecretOfTheHolder) {
   const ConnectionId remote(3);
-  custodian_.OnConnected(now_, remote, {.principal = 2, .machine = 1},
-                         SharedBytes());
+  custodian_.Step(now_,
+                  ClientConnected{remote, {.principal = 2, .machine = 1}});
   Hold();
   EXPECT_EQ(OutcomeOf(Name(remote, kCheck, 8)), Outcome::kNotHeld);
   EXPECT_EQ(OutcomeOf(Name(remote, kCheck, 7)), Outcome::kOk);

@@ -24,7 +24,7 @@ class AgentConnectionsTest : public CustodianTest {
 
 TEST_F(AgentConnectionsTest, AFullAgentClosesTheConnectionThatIsIdleLongest) {
   Pass(absl::Seconds(1));
-  custodian_.OnHeard(now_, kOther, /*greets=*/false);
+  custodian_.Step(now_, ClientHeard{kOther, /*greets=*/false});
   EXPECT_EQ(Choose(), kOwn);
   EXPECT_EQ(Choose(/*is_remote=*/false, /*busy=*/kOwn), kOther);
   EXPECT_EQ(Choose(/*is_remote=*/true), ConnectionId());
@@ -51,17 +51,17 @@ TEST_F(AgentConnectionsTest, AConnectionThatAwaitsAnAnswerIsVital) {
 }
 
 TEST_F(AgentConnectionsTest, AnIdleConnectionIsForgottenWhenItCloses) {
-  custodian_.OnDisconnected(now_, kOwn);
-  EXPECT_EQ(custodian_.forgotten().at(0), kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
+  EXPECT_EQ(custodian_.forgotten.at(0), kOwn);
 }
 
 TEST_F(AgentConnectionsTest, ALifelineKeepsALockUntilItsProgramDies) {
-  custodian_.OnLifeline(kOwn);
+  custodian_.Step(now_, LifelineReceived{kOwn});
   Hold();
   Close(kOwn);
   Pass(absl::Minutes(2));
   EXPECT_FALSE(HasReleased());
-  custodian_.OnDied(now_, kOwn);
+  custodian_.Step(now_, ClientDied{kOwn});
   Pass();
   EXPECT_TRUE(HasReleased());
 }
@@ -122,7 +122,7 @@ class AgentLeavingTest : public CustodianTest {
 };
 
 TEST_F(AgentLeavingTest, ALeavingAgentTakesNoMoreLocks) {
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   token_ = FencingToken(1);
   EXPECT_EQ(OutcomeOf(Ask(kOwn, "key")), Outcome::kLeaving);
   EXPECT_EQ(OutcomeOf(RenewAndBind(kOwn)), Outcome::kLeaving);
@@ -135,7 +135,7 @@ TEST_F(AgentLeavingTest, HoldersAreToldWhy) {
         std::pair(LossReason::kKicked, "was kicked out")}) {
     Start({});
     Hold();
-    custodian_.BeginLeave(now_, {.reason = reason});
+    custodian_.Step(now_, LeaveBegun{{.reason = reason}});
     const LeaseReport notice = replies_.at(Listen(kOwn)).leases.at(0);
     EXPECT_EQ(notice.token, token_);
     EXPECT_THAT(notice.text, HasSubstr(words));
@@ -145,15 +145,15 @@ TEST_F(AgentLeavingTest, HoldersAreToldWhy) {
 TEST_F(AgentLeavingTest, ASecondLeaveDoesNotPostponeTheFirst) {
   Hold();
   const FastInstant by = now_.fast + kTimeout;
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   Pass(kTimeout / 2);
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   EXPECT_EQ(custodian_.NextDeadline().fast, by);
 }
 
 TEST_F(AgentLeavingTest, AWaiterHasTimeToRetryElsewhere) {
   const uint64_t id = Ask(kOwn, "key");
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   Pass();
   EXPECT_EQ(OutcomeOf(id), Outcome::kLeaving);
   EXPECT_FALSE(custodian_.MayLeave(now_));
@@ -164,7 +164,7 @@ TEST_F(AgentLeavingTest, AWaiterHasTimeToRetryElsewhere) {
 TEST_F(AgentLeavingTest, AGrantAfterTheTimeoutIsRevokedAtOnce) {
   const uint64_t id =
       Send(kOwn, {.operation = kAcquire, .lock = {"key", kLease}});
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   Pass(kTimeout);
   EXPECT_FALSE(replies_.contains(id));
   Grant();
@@ -175,7 +175,7 @@ TEST_F(AgentLeavingTest, TheRevocationOfALockThatHasEndedIsNotRepeated) {
   for (const Outcome outcome : {Outcome::kNotHeld, Outcome::kUnknown}) {
     Start({});
     Hold();
-    custodian_.BeginLeave(now_, {});
+    custodian_.Step(now_, LeaveBegun());
     Pass(kTimeout);
     if (outcome == Outcome::kUnknown)
       Notify(Belief::kLost, LossReason::kRevoked);
@@ -187,16 +187,16 @@ TEST_F(AgentLeavingTest, TheRevocationOfALockThatHasEndedIsNotRepeated) {
 
 TEST_F(AgentLeavingTest, AnAgentThatStaysRepeatsNoRevocation) {
   Hold();
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   Pass(kTimeout);
-  custodian_.Stay();
+  custodian_.Step(now_, LeaveRefused());
   Complete(Outcome::kUnknown);
   EXPECT_TRUE(submitted().empty());
 }
 
 TEST_F(AgentLeavingTest, AProcessThatEndsWaitsForItsClients) {
   Hold();
-  custodian_.BeginLeave(now_, {.ends_embedder = true});
+  custodian_.Step(now_, LeaveBegun{{.ends_embedder = true}});
   EXPECT_FALSE(custodian_.MayLeave(now_));
 }
 
@@ -205,29 +205,14 @@ TEST_F(AgentLeavingTest, OnlyALockThatEndsWithTheMemberIsLoggedAsLost) {
     Start({}, features);
     Hold();
     if (is_revoked) Notify(Belief::kSuspect, LossReason::kRevoked);
-    custodian_.changes().clear();
+    custodian_.changes.clear();
     Notify(Belief::kLost, LossReason::kLeft);
     EXPECT_EQ(custodian_.grant_count(), 0);
-    return !custodian_.changes().empty();
+    return !custodian_.changes.empty();
   };
   EXPECT_FALSE(is_logged(kAllFeatures, /*is_revoked=*/false));
   EXPECT_TRUE(is_logged(kAllFeatures, /*is_revoked=*/true));
   EXPECT_TRUE(is_logged(/*features=*/0, /*is_revoked=*/false));
-}
-
-TEST_F(AgentLeavingTest, TheOutputsOfALeaveCanBeClearedTogether) {
-  Hold();
-  Name(kOwn, kAwaitRevocation, 7);
-  Name(kOwn, kGet, 7);
-  Close(kOther);
-  custodian_.BeginLeave(now_, {});
-  custodian_.OnRequest(now_, kEmbedder, {.what = AcquireLock()});
-  custodian_.ClearOutputs();
-  EXPECT_TRUE(submitted().empty());
-  EXPECT_TRUE(custodian_.changes().empty());
-  EXPECT_TRUE(custodian_.replies().empty());
-  EXPECT_TRUE(custodian_.for_embedder().empty());
-  EXPECT_TRUE(custodian_.forgotten().empty());
 }
 
 }  // namespace

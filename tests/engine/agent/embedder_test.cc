@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "engine/agent/custodian.h"
 #include "gtest/gtest.h"
+#include "tests/engine/agent/driven_custodian.h"
 
 namespace cachalot {
 namespace {
@@ -23,16 +23,16 @@ class EmbedderTest : public testing::Test {
   EmbedderTest() { Start({}); }
 
   void Start(const AgentLimits& limits) {
-    custodian_ = Custodian({.limits = limits});
-    custodian_.OnSession({.belief_end = FastInstant::Never()});
+    custodian_ = DrivenCustodian({.limits = limits});
+    custodian_.Step(now_, AnnounceSession{.belief_end = FastInstant::Never()});
     notices_.clear();
   }
   void Pass(absl::Duration time = absl::ZeroDuration()) {
     now_ = {.slow = now_.slow + time, .fast = now_.fast + time};
-    custodian_.OnTime(now_);
-    for (EmbedderEvent& event : std::exchange(custodian_.for_embedder(), {})) {
+    custodian_.Step(now_, TurnEnded());
+    for (EmbedderEvent& event : std::exchange(custodian_.for_embedder, {})) {
       if (const auto* const due = std::get_if<RenewalDue>(&event)) {
-        custodian_.OnProgress(now_, due->token, has_progress_);
+        custodian_.Step(now_, ProgressReported{due->token, has_progress_});
       } else if (const auto* const notice = std::get_if<NotifyHolder>(&event)) {
         notices_.push_back(*notice);
       } else {
@@ -41,23 +41,23 @@ class EmbedderTest : public testing::Test {
     }
   }
   void PassToDeadline() { Pass(custodian_.NextDeadline().Until(now_)); }
-  std::vector<RequestSubmitted>& submitted() {
-    return custodian_.output().submissions;
-  }
+  std::vector<RequestSubmitted>& submitted() { return custodian_.submissions; }
   void Ask(std::optional<absl::Duration> max_hold = std::nullopt) {
-    custodian_.OnRequest(
-        now_, kEmbedder,
-        EmbeddedAcquire(RequestId(++last_id_), {.key = "key", .ttl = kTtl},
-                        max_hold));
+    custodian_.Step(
+        now_,
+        RequestReceived{
+            kEmbedder, EmbeddedAcquire(RequestId(++last_id_),
+                                       {.key = "key", .ttl = kTtl}, max_hold)});
     Pass();
   }
   // Answers the last request to the node.
   void Complete(Outcome outcome, absl::Duration left = kTtl) {
     const RequestId request = submitted().at(submitted().size() - 1).request;
     submitted().pop_back();
-    custodian_.OnAnswer(
-        now_, request,
-        {.outcome = outcome, .token = token_, .lease_end = now_.fast + left});
+    custodian_.Step(now_, AnswerRequest{request,
+                                        {.outcome = outcome,
+                                         .token = token_,
+                                         .lease_end = now_.fast + left}});
     Pass();
   }
   void Hold(std::optional<absl::Duration> max_hold = std::nullopt) {
@@ -68,16 +68,17 @@ class EmbedderTest : public testing::Test {
   }
   template <typename What>
   void Name(ConnectionId id, What what) {
-    custodian_.OnRequest(
-        now_, id,
-        {.id = ++last_id_, .what = GrantRequest{"key", token_, "", what}});
+    custodian_.Step(
+        now_, RequestReceived{id,
+                              {.id = ++last_id_,
+                               .what = GrantRequest{"key", token_, "", what}}});
     Pass();
   }
   void Notify(Belief belief, LossReason reason) {
-    custodian_.OnNotice(now_, {.request = request_,
-                               .token = token_,
-                               .belief = belief,
-                               .reason = reason});
+    custodian_.Step(now_, NotifyHolder{.request = request_,
+                                       .token = token_,
+                                       .belief = belief,
+                                       .reason = reason});
     Pass();
   }
 
@@ -88,7 +89,7 @@ class EmbedderTest : public testing::Test {
   FencingToken token_;
   Answer last_answer_;
   std::vector<NotifyHolder> notices_;
-  Custodian custodian_{{}};
+  DrivenCustodian custodian_;
 };
 
 TEST_F(EmbedderTest, ALockIsRenewedBetweenAQuarterAndAThirdOfItsLease) {
@@ -197,11 +198,11 @@ TEST_F(EmbedderTest, ALeaveWaitsForTheValidityThatWasRead) {
   for (const bool was_read : {true, false}) {
     Start({});
     Hold();
-    custodian_.BeginLeave(now_, {});
+    custodian_.Step(now_, LeaveBegun());
     Pass(LeaseOptions().leave_timeout);
     EXPECT_EQ(notices_.at(0).reason, LossReason::kLeft);
     EXPECT_FALSE(custodian_.MayLeave(now_));
-    was_read ? PassToDeadline() : custodian_.OnUnread(token_);
+    was_read ? PassToDeadline() : custodian_.Step(now_, ValidityUnread{token_});
     EXPECT_TRUE(custodian_.MayLeave(now_));
   }
 }
@@ -211,17 +212,17 @@ TEST_F(EmbedderTest, AProcessThatEndsWaitsOnlyForLocksThatWereRevoked) {
     Start({});
     Hold();
     if (is_revoked) Notify(Belief::kSuspect, LossReason::kRevoked);
-    custodian_.BeginLeave(now_, {.ends_embedder = true});
+    custodian_.Step(now_, LeaveBegun{{.ends_embedder = true}});
     EXPECT_EQ(custodian_.MayLeave(now_), !is_revoked);
   }
 }
 
 TEST_F(EmbedderTest, ALocalClientCannotReleaseItsLock) {
   const ConnectionId client(1);
-  custodian_.OnConnected(now_, client, {.caller = 1}, SharedBytes());
+  custodian_.Step(now_, ClientConnected{client, {.caller = 1}});
   Hold();
   Name(client, GrantRequest::Release());
-  EXPECT_EQ(custodian_.replies().at(0).reply.answer.outcome, Outcome::kNotHeld);
+  EXPECT_EQ(custodian_.replies.at(0).reply.answer.outcome, Outcome::kNotHeld);
   Name(kEmbedder, GrantRequest::Release());
   EXPECT_EQ(submitted().size(), 1);
   EXPECT_EQ(notices_.back().reason, LossReason::kReleased);
@@ -239,7 +240,7 @@ TEST_F(EmbedderTest, ItGetsTheNodesNoticesAndLogsThemItself) {
   Notify(Belief::kSuspect, LossReason::kNone);
   EXPECT_EQ(notices_.at(0).belief, Belief::kSuspect);
   Notify(Belief::kLost, LossReason::kExpired);
-  EXPECT_TRUE(custodian_.changes().empty());
+  EXPECT_TRUE(custodian_.changes.empty());
   Name(kEmbedder, GrantRequest::Release());
   EXPECT_EQ(last_answer_.outcome, Outcome::kNotHeld);
 }
@@ -248,7 +249,7 @@ TEST_F(EmbedderTest, LateProgressRenewsNoLockThatIsRevokedOrLost) {
   Hold(kForEver);
   for (const Belief belief : {Belief::kSuspect, Belief::kLost}) {
     Notify(belief, LossReason::kRevoked);
-    custodian_.OnProgress(now_, token_, /*has_progress=*/true);
+    custodian_.Step(now_, ProgressReported{token_, /*has_progress=*/true});
     EXPECT_TRUE(submitted().empty());
   }
 }

@@ -200,8 +200,8 @@ TEST_F(GrantRequestsTest, APassGivesTheLockToAnotherHolder) {
 }
 
 TEST_F(GrantRequestsTest, APassNeedsASessionAndItsFeature) {
-  custodian_ = Custodian(CustodianOptions());
-  custodian_.OnConnected(now_, kOther, {}, SharedBytes());
+  custodian_ = DrivenCustodian();
+  custodian_.Step(now_, ClientConnected{kOther, {}});
   EXPECT_EQ(OutcomeOf(PassLockOn()), Outcome::kUnavailable);
   Start({}, kFeaturesOfRelease0100);
   EXPECT_EQ(OutcomeOf(PassLockOn()), Outcome::kInvalid);
@@ -259,14 +259,14 @@ TEST_F(GrantRequestsTest, ANoticeAboutAnEarlierCustodyIsIgnored) {
 TEST_F(GrantRequestsTest, ASuspicionIsLoggedButALongerLeaseIsNot) {
   Hold();
   const FastInstant later = now_.fast + 2 * kLease;
-  custodian_.OnNotice(now_, {.request = request_,
-                             .token = token_,
-                             .belief = Belief::kHeld,
-                             .lease_moved = true,
-                             .lease_end = later});
+  custodian_.Step(now_, NotifyHolder{.request = request_,
+                                     .token = token_,
+                                     .belief = Belief::kHeld,
+                                     .lease_moved = true,
+                                     .lease_end = later});
   EXPECT_EQ(grant().lease_end, later);
   Notify(Belief::kSuspect, LossReason::kNone);
-  EXPECT_EQ(custodian_.changes().at(0).belief, Belief::kSuspect);
+  EXPECT_EQ(custodian_.changes.at(0).belief, Belief::kSuspect);
   EXPECT_EQ(custodian_.locks_lost(), 0);
 }
 

@@ -19,9 +19,10 @@ class LapsedGrantsTest : public CustodianTest {
     Notify(Belief::kLost, LossReason::kExpired);
   }
   void OpenSession() {
-    custodian_.OnSession({.belief_end = now_.fast + absl::Hours(2),
-                          .validity_max = absl::Minutes(1),
-                          .features = kAllFeatures});
+    custodian_.Step(now_,
+                    AnnounceSession{.belief_end = now_.fast + absl::Hours(2),
+                                    .validity_max = absl::Minutes(1),
+                                    .features = kAllFeatures});
     Pass();
   }
   template <typename Body>
@@ -31,7 +32,7 @@ class LapsedGrantsTest : public CustodianTest {
     request_ = submitted().back().request;
     submitted().clear();
     answer.outcome = Outcome::kOk;
-    custodian_.OnAnswer(now_, request_, std::move(answer));
+    custodian_.Step(now_, AnswerRequest{request_, std::move(answer)});
     Pass();
   }
   void Locate(NodeId node = NodeId()) {
@@ -62,7 +63,7 @@ class LapsedGrantsTest : public CustodianTest {
 };
 
 TEST_F(LapsedGrantsTest, AClosedConnectionsLockIsReleasedInTheNextSession) {
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   EndSession();
   EXPECT_TRUE(submitted().empty());
   OpenSession();
@@ -105,7 +106,7 @@ TEST_F(LapsedGrantsTest, ARenewalThatFailsInAnOutageBindsItsLock) {
                 .secret = 7});
     Complete(Outcome::kUnavailable);
   }
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   OpenSession();
   ExpectReleaseAfterAllPromises();
 }
@@ -120,7 +121,7 @@ TEST_F(LapsedGrantsTest, ALockThatHasMovedIsLeftAlone) {
 
 TEST_F(LapsedGrantsTest, AHolderThatReturnsKeepsItsLock) {
   EndSession();
-  custodian_.OnDisconnected(now_, kOwn);
+  custodian_.Step(now_, ClientDisconnected{kOwn});
   OpenSession();
   Locate();
   Move();
@@ -181,14 +182,14 @@ TEST_F(LapsedGrantsTest, AReleaseThatHasLostItsCustodyIsRepeated) {
 }
 
 TEST_F(LapsedGrantsTest, ALockIsNotReclaimedWhileItsLifelineLasts) {
-  custodian_.OnLifeline(kOwn);
+  custodian_.Step(now_, LifelineReceived{kOwn});
   Close(kOwn);
   EndSession();
   OpenSession();
   Pass(lease_);
   Locate();
   EXPECT_TRUE(submitted().empty());
-  custodian_.OnDied(now_, kOwn);
+  custodian_.Step(now_, ClientDied{kOwn});
   Pass();
   ExpectReleaseAfterAllPromises();
 }
@@ -218,7 +219,7 @@ TEST_F(LapsedGrantsTest, AFailedMoveBindsNothingIfAnotherHasSucceeded) {
 TEST_F(LapsedGrantsTest, ALeavingAgentLooksNothingUp) {
   EndSession();
   Kill(kOwn);
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   OpenSession();
   EXPECT_TRUE(submitted().empty());
 }
@@ -226,12 +227,12 @@ TEST_F(LapsedGrantsTest, ALeavingAgentLooksNothingUp) {
 TEST_F(LapsedGrantsTest, ALeaveWaitsForALockThatIsReclaimedMeanwhile) {
   const NodeId self = {1, 1};
   EndSession();
-  custodian_.OnSession({.session = {self, 2},
-                        .belief_end = now_.fast + kLease,
-                        .features = kAllFeatures});
+  custodian_.Step(now_, AnnounceSession{.session = {self, 2},
+                                        .belief_end = now_.fast + kLease,
+                                        .features = kAllFeatures});
   Kill(kOwn);
   Locate(self);
-  custodian_.BeginLeave(now_, {});
+  custodian_.Step(now_, LeaveBegun());
   Move();
   EXPECT_FALSE(custodian_.MayLeave(now_));
 }

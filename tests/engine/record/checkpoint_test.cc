@@ -116,19 +116,17 @@ TEST(StepsTest, TheStepsOfAnAcquireStayWithinTheirBudget) {
   const AcquireRequest lock = {.key = "service/shard-1",
                                .ttl = absl::Seconds(30)};
   std::string bytes;
-  AppendCall(
+  AppendAgentEvent(
       now,
-      CallOf<&Custodian::OnRequest>(
-          internal::Method<&Custodian::OnRequest>(), now, ConnectionId(1),
-          EmbeddedAcquire(id, AcquireRequest(lock), {})),
+      RequestReceived{ConnectionId(1),
+                      EmbeddedAcquire(id, AcquireRequest(lock), {})},
       bytes);
   AppendEvent(now, RequestSubmitted{id, lock}, bytes);
-  AppendCall(now,
-             CallOf<&Custodian::OnAnswer>(
-                 internal::Method<&Custodian::OnAnswer>(), now, id,
-                 Answer{.token = FencingToken(uint64_t{1} << 60),
-                        .lease_end = now.fast}),
-             bytes);
+  AppendAgentEvent(now,
+                   AnswerRequest{id,
+                                 {.token = FencingToken(uint64_t{1} << 60),
+                                  .lease_end = now.fast}},
+                   bytes);
   EXPECT_LE(bytes.size(), 280);
 }
 

@@ -182,22 +182,18 @@ class CustodianReplayTest : public ReplayTest {
     Start();
     recorder_->Include(&custodian_);
     const Now now = clock_.Read();
-    recorder_->Call(custodian_, now,
-                    CallOf<&Custodian::OnConnected>({}, now, kClient, {},
-                                                    SharedBytes("a client")));
+    const auto record = [&](AgentEvent event) {
+      std::ignore = recorder_->Step(custodian_, now, std::move(event));
+    };
+    record(ClientConnected{kClient, {}, SharedBytes("a client")});
     WorkForSegments(1);
-    const Custodian::LeaveTerms leave;
     if (is_complete) {
-      recorder_->Call(custodian_, now,
-                      CallOf<&Custodian::BeginLeave>({}, now, leave));
+      record(LeaveBegun());
     } else {
-      custodian_.BeginLeave(now, leave);
+      std::ignore = custodian_.Step(now, LeaveBegun());
     }
-    recorder_->Call(
-        custodian_, now,
-        CallOf<&Custodian::OnRequest>(
-            {}, now, kClient,
-            {.id = 7, .what = AcquireLock{{"key", absl::Seconds(1)}}}));
+    record(RequestReceived{
+        kClient, {.id = 7, .what = AcquireLock{{"key", absl::Seconds(1)}}}});
     recorder_.reset();
   }
 
@@ -208,9 +204,10 @@ class CustodianReplayTest : public ReplayTest {
 TEST_F(CustodianReplayTest, RepeatsTheRepliesToClients) {
   Record(/*is_complete=*/true);
   ReplayAll();
-  ASSERT_EQ(replay_->custodian()->replies().size(), 1);
-  EXPECT_EQ(replay_->custodian()->replies()[0].reply.answer.outcome,
-            Outcome::kLeaving);
+  ASSERT_EQ(replay_->agent_actions().size(), 1);
+  EXPECT_EQ(
+      std::get<SendReply>(replay_->agent_actions()[0]).reply.answer.outcome,
+      Outcome::kLeaving);
   EXPECT_EQ(replay_->custodian()->FindClient(kClient)->description.view(),
             "a client");
 }

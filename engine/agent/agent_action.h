@@ -1,0 +1,58 @@
+#ifndef ENGINE_AGENT_AGENT_ACTION_H_
+#define ENGINE_AGENT_AGENT_ACTION_H_
+
+// The output of Custodian::Step(): what its driver is to do, in order.
+
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "engine/agent/grant_terms.h"
+#include "engine/agent/protocol.h"
+#include "engine/types/action.h"
+#include "engine/types/event.h"
+
+namespace cachalot {
+
+// The driver drops it if the connection has closed.
+struct SendReply {
+  ConnectionId connection;
+  AgentReply reply;
+};
+
+// The death of the program on this closed connection no longer matters.
+struct ForgetClient {
+  ConnectionId connection;
+};
+
+// The embedder must answer with ProgressReported, or release the grant.
+struct RenewalDue {
+  FencingToken token;
+};
+
+// An answer has the ClientRequest::id of its request, and a notice names its
+// grant by the token alone.
+using EmbedderEvent = std::variant<AnswerRequest, NotifyHolder, RenewalDue>;
+
+struct TellEmbedder {
+  EmbedderEvent event;
+};
+
+// A change of a client's lock.
+struct LogChange {
+  std::string key;
+  std::string owner;
+  FencingToken token;
+  Belief belief = Belief::kLost;
+  LossReason reason = LossReason::kNone;
+  std::string text;
+};
+
+// The first two are events for the node.
+using AgentAction = std::variant<RequestSubmitted, RequestWithdrawn, SendReply,
+                                 ForgetClient, TellEmbedder, LogChange>;
+using AgentActions = std::vector<AgentAction>;
+
+}  // namespace cachalot
+
+#endif  // ENGINE_AGENT_AGENT_ACTION_H_
