@@ -15,37 +15,29 @@ constexpr size_t kBytesPerItem = 160;  // on the wire, roughly
 
 }  // namespace
 
-Resource ResourceOfCall(const NodeCall& call) {
-  using enum NodeCall::Kind;
-  const NodeCall::Kind kind = call.kind;
-  if (call.denied_wait.has_value()) return Resource::kTries;
-  if (kind == kAcquire) return Resource::kAcquires;
-  if (kind == kWatch) return Resource::kWatches;
-  return kind == kVerify || kind == kListAttached || kind == kOther
-             ? Resource::kReads
-             : Resource::kUpkeep;
-}
-
 Lane* CallTable::LaneOf(const NodeCall& call) {
   if (call.is_wait()) return nullptr;
-  return ResourceOfCall(call) == Resource::kReads ? &read_lane_ : &upkeep_lane_;
+  return CostOf(call).resource == Resource::kReads ? &read_lane_
+                                                   : &upkeep_lane_;
 }
 
-RequestId CallTable::Add(NodeCall&& added, Request&& body, AgentOutbox& outbox,
-                         RequestId after) {
+RequestId CallTable::Add(FastInstant now, NodeCall&& added, Request&& body,
+                         AgentOutbox& outbox, RequestId after) {
   const RequestId request(++added_);
   NodeCall& call =
       calls_.emplace_hint(calls_.end(), request, std::move(added))->second;
-  if (call.kind == NodeCall::Kind::kAcquire && call.terms.attempt != 0) {
-    copies_[{call.terms.holder, call.terms.attempt}].push_back(request);
+  call.asked_at = now;
+  if (call.may_be_retried()) {
+    const GrantTerms& terms = call.as<AcquireCall>()->terms;
+    copies_[{terms.holder, terms.attempt}].push_back(request);
   }
-  Submit(call.asked_at, request, call, std::move(body), after, outbox);
+  Submit(now, request, call, std::move(body), after, outbox);
   return request;
 }
 
 void CallTable::Submit(FastInstant now, RequestId request, NodeCall& call,
                        Request&& body, RequestId after, AgentOutbox& outbox) {
-  const uint64_t caller = call.terms.client.caller;
+  const uint64_t caller = call.origin.client.caller;
   Lane* const lane = LaneOf(call);
   call.is_queued =
       after != RequestId() || (lane != nullptr && !lane->HasRoomFor(caller));
@@ -96,13 +88,16 @@ NodeCall CallTable::Take(RequestId request, const Answer& answer) {
   NodeCall call = std::move(found->second);
   calls_.erase(found);
   Lane* const lane = LaneOf(call);
-  if (lane != nullptr && !call.is_queued) lane->Close(call.terms.client.caller);
+  if (lane != nullptr && !call.is_queued)
+    lane->Close(call.origin.client.caller);
   if (lane == &read_lane_ && answer.outcome == Outcome::kOk)
     AdaptReadWindow(answer);
-  if (call.kind != NodeCall::Kind::kAcquire) return call;
-  detached_.erase({call.withdraw_at, request});
-  if (call.terms.attempt != 0) {
-    const auto copies = copies_.find({call.terms.holder, call.terms.attempt});
+  const auto* const acquire = call.as<AcquireCall>();
+  if (acquire == nullptr) return call;
+  detached_.erase({acquire->withdraw_at, request});
+  if (call.may_be_retried()) {
+    const auto copies =
+        copies_.find({acquire->terms.holder, acquire->terms.attempt});
     copies->second.erase(absl::c_find(copies->second, request));
     if (copies->second.empty()) copies_.erase(copies);
   }
@@ -111,8 +106,10 @@ NodeCall CallTable::Take(RequestId request, const Answer& answer) {
 
 void CallTable::Withdraw(RequestId request, AgentOutbox& outbox) {
   NodeCall& call = at(request);
-  detached_.erase(
-      {std::exchange(call.withdraw_at, FastInstant::Never()), request});
+  if (auto* const acquire = call.as<AcquireCall>()) {
+    detached_.erase(
+        {std::exchange(acquire->withdraw_at, FastInstant::Never()), request});
+  }
   if (!std::exchange(call.is_withdrawn, true)) {
     outbox.Add(RequestWithdrawn{request});
   }
@@ -120,9 +117,10 @@ void CallTable::Withdraw(RequestId request, AgentOutbox& outbox) {
 
 void CallTable::Detach(RequestId request, FastInstant until) {
   NodeCall& call = at(request);
-  call.to.connection = ConnectionId();
-  if (call.is_withdrawn || call.withdraw_at != FastInstant::Never()) return;
-  call.withdraw_at = until;
+  FastInstant& withdraw_at = call.as<AcquireCall>()->withdraw_at;
+  call.origin.to.connection = ConnectionId();
+  if (call.is_withdrawn || withdraw_at != FastInstant::Never()) return;
+  withdraw_at = until;
   detached_.emplace(until, request);
 }
 
@@ -178,13 +176,14 @@ void CallTable::CheckInvariants() const {
   size_t detached = 0;
   for (const auto& [request, call] : calls_) {
     if (!call.is_wait() && !call.is_queued) ++open;
-    if (call.withdraw_at != FastInstant::Never()) {
+    const auto* const acquire = call.as<AcquireCall>();
+    if (acquire == nullptr) continue;
+    if (acquire->withdraw_at != FastInstant::Never()) {
       ++detached;
-      CHECK(detached_.contains({call.withdraw_at, request})) << request;
+      CHECK(detached_.contains({acquire->withdraw_at, request})) << request;
     }
-    if (call.kind != NodeCall::Kind::kAcquire || call.terms.attempt == 0)
-      continue;
-    const auto all = Copies(call.terms.holder, call.terms.attempt);
+    if (!call.may_be_retried()) continue;
+    const auto all = Copies(acquire->terms.holder, acquire->terms.attempt);
     CHECK(absl::c_linear_search(all, request)) << request;
     if (all.front() == request) ++copies;
   }
@@ -192,7 +191,7 @@ void CallTable::CheckInvariants() const {
   CHECK(copies == copies_.size());
   CHECK(detached == detached_.size());
   for (const auto& [after, deferred] : deferred_)
-    CHECK(calls_.at(after).takes_back) << after;
+    CHECK(!calls_.at(after).takes_back.IsNone()) << after;
 }
 
 }  // namespace cachalot

@@ -6,8 +6,6 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -19,74 +17,17 @@
 #include "engine/agent/agent_outbox.h"
 #include "engine/agent/grant_terms.h"
 #include "engine/agent/lane.h"
+#include "engine/agent/node_call.h"
 #include "engine/agent/shares.h"
 #include "engine/base/recycling_map.h"
 #include "engine/types/event.h"
 
 namespace cachalot {
 
-// A request on its way through the node.
-struct NodeCall {
-  enum class Kind : uint8_t {
-    kAcquire,
-    kMove,
-    kRenew,
-    kRefresh,  // a renewal that lengthens only the promise
-    kKeepRenewed,
-    kRelease,
-    kWrite,
-    kRevokeOwn,  // of a lock that is still held when the member leaves
-    kFindTtl,    // a read before a move
-    kLocate,     // a read of a lock that is not here
-    kVerify,
-    kWatch,
-    kListAttached,  // a page of the grants on a shared lease
-    kFindLapsed,    // a read of a LapsedGrant
-    kReclaim,       // its move to the present session
-    kOther,
-  };
-  Kind kind = Kind::kOther;
-  ConnectionId connection;  // none: the agent's own
-  ReplyTo to;
-  GrantTerms terms;
-  std::string key;
-  std::string owner;
-  FencingToken token;
-  uint64_t former_holder = 0;  // of a PassLock
-  FastInstant asked_at;        // precedes its entry in the log
-  // Of an acquire whose client has gone: when it is given up.
-  FastInstant withdraw_at = FastInstant::Never();
-  bool is_withdrawn = false;
-  // Of an acquire past its caller's share, which goes to the node as a try: for
-  // how long its client would have waited.
-  std::optional<absl::Duration> denied_wait;
-  bool is_queued = false;  // in its lane, or deferred
-  // A renewal that goes to the node as a move, since its grant was attached.
-  bool takes_back = false;
-  std::string background_key;  // the idempotency key, if in the background
-  // Of an acquire in the background: the connection whose lifeline ends it.
-  ConnectionId lifeline;
-  struct Shared {
-    SharedRenewal asked;
-    std::vector<FencingToken> refused;  // attachments, by this agent
-  };
-  Boxed<Shared> shared;  // of a renewal, and of the move before it
-
-  // How much it takes of ResourceOfCall().
-  size_t units() const {
-    return kind == Kind::kAcquire && !denied_wait.has_value() ? terms.keys : 1;
-  }
-  // Whether it may stay open for as long as its client wants.
-  bool is_wait() const {
-    return kind == Kind::kAcquire || kind == Kind::kWatch;
-  }
-};
-
-// What a call counts against, besides the locks that it may be granted.
-Resource ResourceOfCall(const NodeCall& call);
-
 // The unanswered requests of a Custodian to its node. Waits go to the node at
-// once, and the others when their lane has room.
+// once, and the others when their lane has room. Between steps, each call is in
+// exactly one place: at the node, in its lane, or deferred behind a call that
+// takes a grant back.
 class CallTable {
  public:
   CallTable(const AgentLimits& limits, absl::Duration queue_timeout)
@@ -96,8 +37,8 @@ class CallTable {
         read_lane_(std::min(kReadsOpenMin, limits.reads_open)) {}
 
   // With `after`, the call is deferred until that one has been answered.
-  RequestId Add(NodeCall&& call, Request&& body, AgentOutbox& outbox,
-                RequestId after = {});
+  RequestId Add(FastInstant now, NodeCall&& call, Request&& body,
+                AgentOutbox& outbox, RequestId after = {});
   // The calls that were deferred until the answer to `request`, in order. Each
   // must be resumed or taken.
   std::vector<RequestSubmitted> TakeDeferred(RequestId request);
@@ -122,6 +63,10 @@ class CallTable {
   const RecyclingMap<RequestId, NodeCall>& all() const { return calls_; }
   // The open copies of one acquire.
   absl::Span<const RequestId> Copies(uint64_t holder, uint64_t attempt) const;
+  // Whether the acquire with these terms, or a retry of it, is open.
+  bool HasCopies(const GrantTerms& terms) const {
+    return !Copies(terms.holder, terms.attempt).empty();
+  }
   uint64_t added() const { return added_; }
   bool HasUpkeepRoom(uint64_t caller) const {
     return upkeep_lane_.HasRoomFor(caller);

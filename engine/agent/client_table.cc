@@ -39,7 +39,7 @@ void ClientTable::Settle(ClientConnection& client, Shares& shares,
       share.Give(client.identity.caller, std::exchange(client.charged, 0));
     }
   }
-  if (client.is_open || is_in_use || client.calls > 0) return;
+  if (client.is_open || is_in_use || client.pins > 0) return;
   SweepAt(client, SlowInstant::Never());
   const ConnectionId id = client.id;
   clients_.erase(id);

@@ -34,10 +34,12 @@ struct ClientConnection {
   bool greets = false;
   FastInstant heard_at;  // when it was opened, or its last request arrived
 
-  size_t calls = 0;
+  // Calls, lapsed grants and ended shared leases that still name it.
+  size_t pins = 0;
   // Its acquires and watches, by ClientRequest::id.
   ChunkedMap<uint64_t, RequestId> waits;
-  ChunkedMap<RequestId, std::monostate> background;  // see NodeCall::lifeline
+  ChunkedMap<RequestId, std::monostate>
+      background;  // see AcquireCall::lifeline
   ChunkedMap<FencingToken, std::monostate> bound;
   size_t named = 0;    // grants with this Custody::named_by
   size_t charged = 0;  // descriptors that count against its caller's share
@@ -52,7 +54,7 @@ struct ClientConnection {
     return !waits.empty() || !background.empty() || !bound.empty();
   }
   // Its program is known to be there.
-  bool is_attached() const { return !is_dead && (is_open || has_lifeline); }
+  bool is_alive() const { return !is_dead && (is_open || has_lifeline); }
 };
 
 // The connections of an agent's clients.

@@ -101,6 +101,16 @@ void CustodyTable::Expire(FastInstant now, Custody& custody) {
   ReleaseAt(custody, custody.promised_until);
 }
 
+void CustodyTable::Place(Custody& custody, Custody::Place place,
+                         Shares& shares) {
+  const GrantTerms& terms = custody.terms;
+  shares[ResourceOfGrant(custody)].Give(terms.client.caller, terms.keys);
+  custody.place = place;
+  shares[ResourceOfGrant(custody)].Take(terms.client.caller, terms.keys);
+  ExpireAt(custody, place == Custody::Place::kDetached ? custody.lease_end
+                                                       : FastInstant::Never());
+}
+
 std::vector<const Custody*> CustodyTable::FindOwned(
     absl::string_view key) const {
   std::vector<const Custody*> found;

@@ -57,8 +57,8 @@ struct Custody {
   GrantTerms terms;
   State state = State::kUnclaimed;
   Place place = Place::kNode;
-  bool is_counted_lost = false;  // in Custodian::locks_lost()
-  bool is_refreshing = false;    // a Call::Kind::kRefresh is open
+  bool is_counted_lost = false;  // in GrantKeeper::locks_lost()
+  bool is_refreshing = false;    // a RefreshCall is open
   // The agent has moved it here after `bound_to` had ended, so that program may
   // not have been its last holder.
   bool is_reclaimed = false;
@@ -104,8 +104,10 @@ inline Resource ResourceOfGrant(const Custody& custody) {
 }
 
 // The grants that an agent has for its clients, and what it may promise for
-// them (README.md, A1 to A3). Pointers are valid until the next Add() or
-// Take().
+// them (README.md, A1 to A3). Only this class changes the state, place or
+// binding of a grant. Between steps, each timer of a grant is in its index, and
+// a detached grant has an `expire_at`. Pointers are valid until the next Add()
+// or Take().
 class CustodyTable {
  public:
   explicit CustodyTable(const LeaseOptions& options);
@@ -125,6 +127,14 @@ class CustodyTable {
               FastInstant end_by);
   // REQUIRES: it is not portable.
   void Expire(FastInstant now, Custody& custody);
+  // Moves its keys to the share of that place. A detached grant is timed here,
+  // by its `lease_end`.
+  void Place(Custody& custody, Custody::Place place, Shares& shares);
+  // For AgentCore::Bind(), which also tells the connections.
+  static void Rebind(Custody& custody, ConnectionId id) {
+    custody.bound_to = id;
+    custody.is_reclaimed = false;
+  }
 
   // Null if there is none.
   Custody* Find(FencingToken token) { return grants_.Find(token); }

@@ -52,6 +52,24 @@ AgentReply LockRevoked(const Custody& custody, Outcome outcome) {
           .loss_text = custody.revocation_text};
 }
 
+Answer TokenNotHeld() {
+  return {.outcome = Outcome::kNotHeld,
+          .text = "the lock is not held under this token"};
+}
+
+std::optional<AgentReply> RefuseUnlessPortable(const Answer& read) {
+  if (read.outcome != Outcome::kOk) return AgentReply{.answer = read};
+  if (read.locks.empty()) return AgentReply{.answer = TokenNotHeld()};
+  if (read.locks.front().portable_ttl == absl::ZeroDuration())
+    return LockNotHeld();
+  return std::nullopt;
+}
+
+Answer MemberIsLeaving() {
+  return {.outcome = Outcome::kLeaving,
+          .text = "this member is leaving the cluster"};
+}
+
 LeaseReport ToLeaseReport(AgentReply&& reply) {
   return {.token = reply.answer.token,
           .outcome = reply.answer.outcome,

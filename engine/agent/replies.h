@@ -3,6 +3,8 @@
 
 // What an agent says of a lock.
 
+#include <optional>
+
 #include "absl/strings/string_view.h"
 #include "engine/agent/custody.h"
 #include "engine/agent/protocol.h"
@@ -16,6 +18,13 @@ AgentReply LockNotHeld(LossReason reason = LossReason::kNone,
 AgentReply LockNotHere();
 // Its holder must release it.
 AgentReply LockRevoked(const Custody& custody, Outcome outcome);
+
+// A read has found no such grant.
+Answer TokenNotHeld();
+// Takes the answer to a read of one grant. Nothing if the grant exists and is
+// portable.
+std::optional<AgentReply> RefuseUnlessPortable(const Answer& read);
+Answer MemberIsLeaving();
 
 LeaseReport ToLeaseReport(AgentReply&& reply);
 AgentReply ToAgentReply(LeaseReport&& report);

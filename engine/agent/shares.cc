@@ -1,6 +1,9 @@
 #include "engine/agent/shares.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
 
 namespace cachalot {
 
@@ -40,7 +43,40 @@ Shares::Shares(const AgentLimits& limits)
               FairShare(limits.upkeep),
               FairShare(limits.reads),
               FairShare(limits.tries()),
-              FairShare(limits.attached)} {}
+              FairShare(limits.attached)},
+      limits_owners_(limits.locks_per_owner < limits.locks + limits.attached) {}
+
+Answer Shares::Refuse(FastInstant now, const ClientIdentity& client,
+                      absl::string_view description, Resource resource) {
+  if (client.is_embedder)
+    return {.outcome = Outcome::kBusy, .text = ExplainToEmbedder(resource)};
+  std::string why = Explain(resource, client.caller);
+  refusals_ = {.count = refusals_.count + 1,
+               .last_at = now,
+               .resource = resource,
+               .last = absl::StrCat(description, ": ", why)};
+  return {.outcome = Outcome::kBusy, .text = std::move(why)};
+}
+
+void Shares::CountOwner(const std::string& key, const std::string& owner,
+                        int change) {
+  if (!limits_owners_ || IsAnchor(key)) return;
+  size_t& count = owners_[owner];
+  count = change > 0 ? count + 1 : count - 1;
+  if (count == 0) owners_.erase(owner);
+}
+
+size_t Shares::CountOwned(const std::string& owner) const {
+  const auto found = owners_.find(owner);
+  return found == owners_.end() ? 0 : found->second;
+}
+
+void Shares::CheckOwners(const std::map<std::string, size_t>& recounted) const {
+  if (!limits_owners_) return;
+  CHECK(owners_.size() == recounted.size());
+  for (const auto& [owner, count] : recounted)
+    CHECK(owners_.at(owner) == count) << owner;
+}
 
 std::string Shares::Explain(Resource resource, uint64_t caller) const {
   const FairShare& share = shares_[static_cast<size_t>(resource)];

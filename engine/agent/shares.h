@@ -5,10 +5,15 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
+#include "absl/strings/string_view.h"
 #include "engine/agent/fair_share.h"
+#include "engine/agent/grant_terms.h"
+#include "engine/types/instant.h"
 #include "engine/types/limits.h"
 #include "engine/types/request.h"
 
@@ -62,7 +67,9 @@ enum class Resource : uint8_t {
   kAttached,
 };
 
-// Each bounded resource of an agent, divided among its callers.
+// Each bounded resource of an agent, divided among its callers, and the
+// admission of requests to them (README.md, A5). Between steps, a share is what
+// its caller's calls, grants and connections use.
 class Shares {
  public:
   static constexpr size_t kResources = 9;
@@ -75,17 +82,46 @@ class Shares {
   const FairShare& operator[](Resource resource) const {
     return shares_[static_cast<size_t>(resource)];
   }
-  // Why `caller` is not admitted, for people.
-  std::string Explain(Resource resource, uint64_t caller) const;
-  // The same for the embedder, which may use all of a resource.
-  std::string ExplainToEmbedder(Resource resource) const;
+
+  // The embedder may use all of a resource, and not only a share.
+  bool Admits(const ClientIdentity& client, Resource resource,
+              size_t units = 1) const {
+    const FairShare& share = (*this)[resource];
+    return client.is_embedder ? share.HasRoom(units)
+                              : share.Admits(client.caller, units);
+  }
+  // Returns the answer to a request that is not admitted, and counts it.
+  Answer Refuse(FastInstant now, const ClientIdentity& client,
+                absl::string_view description, Resource resource);
+
+  // The refusals of other clients than the embedder.
+  struct Refusals {
+    uint64_t count = 0;
+    FastInstant last_at;
+    Resource resource = Resource::kAcquires;  // of the last
+    std::string last;                         // who and why, for people
+  };
+  const Refusals& refusals() const { return refusals_; }
+
+  // The locks that an owner holds or has requested. They are counted only if
+  // AgentLimits::locks_per_owner can be reached. `change` is 1 or -1.
+  void CountOwner(const std::string& key, const std::string& owner, int change);
+  size_t CountOwned(const std::string& owner) const;
+  void CheckOwners(const std::map<std::string, size_t>& recounted) const;
+
   // `anchors` of kLocks are no locks of clients.
   std::vector<LimitUse> List(size_t anchors) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
+  std::string Explain(Resource resource, uint64_t caller) const;
+  std::string ExplainToEmbedder(Resource resource) const;
+
   std::array<FairShare, kResources> shares_;
+  Refusals refusals_;
+  bool limits_owners_;
+  absl::flat_hash_map<std::string, size_t> owners_;  // never walked
 };
 
 }  // namespace cachalot

@@ -14,22 +14,21 @@ constexpr absl::Duration kCheckInterval = absl::Seconds(1);
 constexpr absl::Duration kSilenceMin = absl::Seconds(5);
 
 absl::Duration SilenceAllowed(const NodeCall& call) {
-  return call.kind == NodeCall::Kind::kWatch
-             ? limits::ValidityMax()
-             : std::max(call.terms.ttl, kSilenceMin);
+  const auto* const acquire = call.as<AcquireCall>();
+  return acquire == nullptr ? limits::ValidityMax()
+                            : std::max(acquire->terms.ttl, kSilenceMin);
 }
 
 }  // namespace
 
-void SilenceWatch::OnWait(const NodeCall& call,
-                          const ClientConnection* client) {
-  if (client == nullptr) {
-    heard_at_[call.terms.holder] = call.asked_at;
-  } else if (!client->greets) {
-    return;
-  }
-  if (check_at_ == FastInstant::Never())
-    check_at_ = call.asked_at + kCheckInterval;
+void SilenceWatch::OnWait(FastInstant now, const ClientConnection& client) {
+  if (client.greets && check_at_ == FastInstant::Never())
+    check_at_ = now + kCheckInterval;
+}
+
+void SilenceWatch::OnBackgroundWait(FastInstant now, uint64_t holder) {
+  heard_at_[holder] = now;
+  if (check_at_ == FastInstant::Never()) check_at_ = now + kCheckInterval;
 }
 
 void SilenceWatch::OnHeard(FastInstant now, uint64_t holder) {
@@ -52,10 +51,11 @@ std::vector<RequestId> SilenceWatch::OnTime(FastInstant now,
   const auto before = std::exchange(heard_at_, {});
   for (const auto& [request, call] : calls.all()) {
     if (!call.is_wait() || call.is_withdrawn) continue;
-    const uint64_t holder = call.terms.holder;
-    const ClientConnection* const client = clients.Find(call.connection);
+    const auto* const acquire = call.as<AcquireCall>();
+    const ClientConnection* const client = clients.Find(call.origin.connection);
     FastInstant heard_at;
-    if (!call.background_key.empty()) {
+    if (acquire != nullptr && !acquire->background_key.empty()) {
+      const uint64_t holder = acquire->terms.holder;
       // An open request for notices counts until the next check.
       heard_at = heard_at_[holder] =
           board.IsListening(Audience{holder}) ? check_at_ : before.at(holder);

@@ -15,8 +15,8 @@ namespace cachalot {
 // there are waits that it applies to, it checks all of them once a second.
 class SilenceWatch {
  public:
-  // `client` is null for an acquire in the background.
-  void OnWait(const NodeCall& call, const ClientConnection* client);
+  void OnWait(FastInstant now, const ClientConnection& client);
+  void OnBackgroundWait(FastInstant now, uint64_t holder);
   // A request with this Portable::holder has arrived.
   void OnHeard(FastInstant now, uint64_t holder);
   // Returns the waits that are to end.

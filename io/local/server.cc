@@ -214,7 +214,7 @@ void LocalServer::OnTurnEnded(const Now& now) {
   if (listener_.is_open()) RestoreFile();
   if (!receiving_.empty()) RefuseSlowSenders(now.fast);
   ServeDeferred();
-  const Custodian::Refusals& refusals = custodian().refusals();
+  const Shares::Refusals& refusals = custodian().refusals();
   if (std::exchange(refusals_logged_, refusals.count) != refusals.count) {
     const LogEvent event = refusals.resource == Resource::kLocalConnections
                                ? LogEvent::kDescriptorsShort
@@ -256,7 +256,7 @@ void LocalServer::Remove(Connection& connection, bool by_peer) {
   const ConnectionId id = connection.id();
   if (connection.is_remote()) --remote_count_;
   if (by_peer && connection.is_peer_the_holder() &&
-      custodian().FindStake(id) != Custodian::Stake::kNothing &&
+      custodian().FindStake(id) != ConnectionStake::kNothing &&
       !death_watches_.contains(id)) {
     std::unique_ptr<DeathWatch> watch = DeathWatch::OfPeer(
         connection.fd(), connection.process(), service_->driver().loop(),
@@ -306,7 +306,7 @@ AgentStatus LocalServer::Status() {
   for (LimitUse& use : custodian().ListLimits()) {
     status.limits.push_back(std::move(use));
   }
-  const Custodian::Refusals& refusals = custodian().refusals();
+  const Shares::Refusals& refusals = custodian().refusals();
   if (refusals.count > 0 &&
       driver_.now().fast - refusals.last_at < kRefusalLifetime) {
     status.problems.push_back(

@@ -107,10 +107,11 @@ void CustodianDriver::LogSubmission(const RequestSubmitted& submitted) {
   const NodeCall& call = *custodian_.FindCall(submitted.request);
   const auto name_caller = [&] {
     const ClientConnection* const caller =
-        custodian_.FindClient(call.connection);
+        custodian_.FindClient(call.origin.connection);
     const absl::string_view name =
         caller == nullptr ? "this agent" : caller->description.view();
-    return absl::StrCat(call.connection == kEmbedder ? "this process" : name);
+    return absl::StrCat(call.origin.connection == kEmbedder ? "this process"
+                                                            : name);
   };
   if (const auto* revoke = std::get_if<RevokeRequest>(&submitted.body)) {
     revoking_[submitted.request] = {*revoke, name_caller()};
@@ -118,47 +119,58 @@ void CustodianDriver::LogSubmission(const RequestSubmitted& submitted) {
              !what.empty()) {
     administering_[submitted.request] = {std::move(what), name_caller()};
   }
-  if (!is_release) return;
-  if (call.key.empty()) return;  // it has expired, or another agent has it
-  if (call.terms.client.is_embedder) return;  // it logs its own notices
-  if (IsAnchor(call.key)) return;
-  LogBelief(log, call.key, call.owner, call.token, Belief::kLost,
+  const auto* const release = call.as<ReleaseCall>();
+  if (release == nullptr) return;
+  if (release->key.empty()) return;  // it has expired, or another agent has it
+  if (call.origin.client.is_embedder) return;  // it logs its own notices
+  if (IsAnchor(release->key)) return;
+  LogBelief(log, release->key, release->owner, release->token, Belief::kLost,
             LossReason::kReleased);
 }
 
-void CustodianDriver::LogRenewal(const NodeCall& call, const Answer& answer) {
+void CustodianDriver::LogRenewal(const std::string& key, FencingToken token,
+                                 absl::Duration ttl, const Answer& answer) {
   Logger* const log = engine_->log();
   if (!Logs(log, LogEvent::kLockRenewed)) return;
-  const Custody* const custody = custodian_.FindGrant(call.token);
-  if (!IsAnchor(call.key)) {
-    LogRenewed(log, call.key, call.token, call.terms.ttl, answer);
+  const Custody* const custody = custodian_.FindGrant(token);
+  if (!IsAnchor(key)) {
+    LogRenewed(log, key, token, ttl, answer);
   } else if (custody != nullptr) {
     custodian_.VisitLocks(*custody, [&](const Custody& lock) {
-      LogRenewed(log, lock.key, lock.token, call.terms.ttl, answer);
+      LogRenewed(log, lock.key, lock.token, ttl, answer);
     });
   }
 }
 
-void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
-  using Kind = NodeCall::Kind;
-  const NodeCall& call = *custodian_.FindCall(request);
-  if (call.kind != Kind::kKeepRenewed) engine_->AddOutage(answer);
-  if (Logger* const log = engine_->log()) {
-    if (call.kind == Kind::kAcquire || call.kind == Kind::kMove) {
-      if (!IsAnchor(call.key)) LogAcquired(log, call.key, call.owner, answer);
-    } else if (call.kind == Kind::kRenew || call.kind == Kind::kKeepRenewed) {
-      LogRenewal(call, answer);
-    } else if (const auto found = revoking_.find(request);
-               found != revoking_.end()) {
-      const auto& [order, by] = found->second;
-      if (!IsAnchor(order.key))
-        LogRevoked(log, order.key, by, order.reason, answer);
-      revoking_.erase(found);
-    } else if (const auto asked = administering_.extract(request)) {
-      const auto& [what, by] = asked.mapped();
-      LogAdminRequest(log, what, by, answer);
-    }
+void CustodianDriver::LogAnswer(RequestId request, const NodeCall& call,
+                                const Answer& answer) {
+  Logger* const log = engine_->log();
+  const auto log_acquired = [&](const auto& lock) {
+    if (!IsAnchor(lock.key)) LogAcquired(log, lock.key, lock.owner, answer);
+  };
+  if (const auto* const acquire = call.as<AcquireCall>()) {
+    log_acquired(*acquire);
+  } else if (const auto* const move = call.as<MoveCall>()) {
+    log_acquired(move->renewal);
+  } else if (const auto* const renew = call.as<RenewCall>()) {
+    const ClientRenewal& renewal = renew->renewal;
+    LogRenewal(renewal.key, renewal.token, renewal.terms.ttl, answer);
+  } else if (const auto* const kept = call.as<KeepRenewedCall>()) {
+    LogRenewal(kept->key, kept->token, kept->ttl, answer);
+  } else if (const auto revoked = revoking_.extract(request)) {
+    const auto& [order, by] = revoked.mapped();
+    if (!IsAnchor(order.key))
+      LogRevoked(log, order.key, by, order.reason, answer);
+  } else if (const auto asked = administering_.extract(request)) {
+    const auto& [what, by] = asked.mapped();
+    LogAdminRequest(log, what, by, answer);
   }
+}
+
+void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
+  const NodeCall& call = *custodian_.FindCall(request);
+  if (!call.is<KeepRenewedCall>()) engine_->AddOutage(answer);
+  if (engine_->log() != nullptr) LogAnswer(request, call, answer);
   StepInTurn(AgentEvent(std::in_place_type<AnswerRequest>, InPlace([&] {
                           return AnswerRequest{request, std::move(answer)};
                         })));

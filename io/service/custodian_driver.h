@@ -64,7 +64,9 @@ class CustodianDriver {
   void CarryOut(AgentAction& action);
   void DeliverToEmbedder();
   void LogSubmission(const RequestSubmitted& submitted);
-  void LogRenewal(const NodeCall& call, const Answer& answer);
+  void LogAnswer(RequestId request, const NodeCall& call, const Answer& answer);
+  void LogRenewal(const std::string& key, FencingToken token,
+                  absl::Duration ttl, const Answer& answer);
 
   EngineDriver* const engine_;
   Embedder* const embedder_;

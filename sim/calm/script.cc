@@ -69,7 +69,7 @@ LeaseReport ScriptedClient::ExpectNotice(Outcome outcome,
 
 bool ScriptedClient::IsIdle() const {
   return !stage_.has_failed() && stage_.clients().custodian(host_).FindStake(
-                                     connection_) == Custodian::Stake::kNothing;
+                                     connection_) == ConnectionStake::kNothing;
 }
 
 bool ScriptedClient::IsConnected() const {

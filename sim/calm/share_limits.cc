@@ -26,7 +26,7 @@ uint64_t FindShare(Stage& stage, HostId host, const std::string& limit) {
 // another caller.
 void FloodWith(Stage& stage, HostId host, const char* limit,
                LocalRequest request, Outcome usual = Outcome::kOk) {
-  const Custodian::Refusals before = stage.clients().custodian(host).refusals();
+  const Shares::Refusals before = stage.clients().custodian(host).refusals();
   const uint64_t share = FindShare(stage, host, limit) +
                          (request.operation == LocalOperation::kAcquire
                               ? FindShare(stage, host, "client_tries")
@@ -46,7 +46,7 @@ void FloodWith(Stage& stage, HostId host, const char* limit,
                    "reserved for other clients");
   modest.Expect(1, usual);
   for (uint64_t id = 1; id <= share; ++id) greedy.Expect(id, usual);
-  const Custodian::Refusals& after = stage.clients().custodian(host).refusals();
+  const Shares::Refusals& after = stage.clients().custodian(host).refusals();
   stage.Demand(after.count == before.count + 1 &&
                    after.last_at > before.last_at &&
                    absl::StrContains(after.last, "reserved"),

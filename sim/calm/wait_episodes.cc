@@ -12,7 +12,7 @@
 namespace cachalot::sim {
 namespace {
 
-constexpr absl::Duration kWaiterGrace = Custodian::kReconnectGrace;
+constexpr absl::Duration kWaiterGrace = Waits::kReconnectGrace;
 
 Taken Block(Stage& stage, const std::string& key) {
   return Take(stage, {stage.ListHosts().front()}, {key, kEpisodeTtl});

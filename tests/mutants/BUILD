@@ -8,32 +8,34 @@ mutants(
         SIMULATOR: {
             "//engine/agent:custodian.cc": [
                 "all_callers_share_alike",
-                "closed_connection_loses_its_place",
                 "binding_ends_with_the_session",
                 "closed_connection_taken_for_death",
                 "death_waits_for_the_promise",
-                "leave_does_not_wait",
-                "leave_drops_queued_revocations",
-                "leave_ignores_the_embedder",
-                "full_agent_closes_a_holder",
-                "open_connection_taken_for_life",
                 "silent_waiter_stays",
-            ],
-            "//engine/agent:custodian_requests.cc": [
-                "dead_client_keeps_background_waits",
-                "waiters_shut_out_their_holder",
-                "write_numbers_ignored",
-            ],
-            "//engine/agent:custodian_shared.cc": [
-                "detached_lock_loses_its_binding",
-                "moved_lease_is_not_listed",
             ],
             "//engine/agent:custody.cc": [
                 "check_promises_too_much",
                 "embedder_promised_too_little",
                 "revocation_ignores_the_promise",
             ],
+            "//engine/agent:holder_requests.cc": ["write_numbers_ignored"],
+            "//engine/agent:member_leave.cc": [
+                "leave_does_not_wait",
+                "leave_drops_queued_revocations",
+                "leave_ignores_the_embedder",
+            ],
             "//engine/agent:ownership.cc": ["job_released_by_another_client"],
+            "//engine/agent:renewals.cc": ["open_connection_taken_for_life"],
+            "//engine/agent:shared_leases.cc": [
+                "detached_lock_loses_its_binding",
+                "moved_lease_is_not_listed",
+            ],
+            "//engine/agent:stake.cc": ["full_agent_closes_a_holder"],
+            "//engine/agent:waits.cc": [
+                "closed_connection_loses_its_place",
+                "dead_client_keeps_background_waits",
+                "waiters_shut_out_their_holder",
+            ],
             "//engine/birth:majority_watch.cc": ["lost_majority_not_reported"],
             "//engine/birth:witness.cc": ["unsaved_promise_witnessed"],
             "//engine/client:client_session.cc": [
@@ -643,7 +645,7 @@ mutants(
             "//engine/storage:memory_file.cc": ["memory_of_another_cluster_taken"],
         },
         "//tests/io/api:ownership_test": {
-            "//engine/agent:custodian.cc": ["waiters_renewed_too_late"],
+            "//engine/agent:renewals.cc": ["waiters_renewed_too_late"],
         },
         "//tests/io/api:terms_test": {
             "//io/service:lock_cache.cc": [
@@ -711,7 +713,7 @@ mutants(
             ],
         },
         "//tests/io/judge:io_judge_test": {
-            "//engine/agent:custodian.cc": ["unread_grant_renewed"],
+            "//engine/agent:waits.cc": ["unread_grant_renewed"],
             "//io/api:async_coordinator.cc": [
                 "child_stops_its_parent",
                 "granted_after_the_stop",
@@ -747,9 +749,9 @@ mutants(
             ],
         },
         "//tests/io/local:access_test": {
-            "//engine/agent:custodian.cc": ["give_back_told_as_release"],
-            "//engine/agent:ownership.cc": ["token_is_proof_for_anybody"],
             "//engine/agent:access.cc": ["only_the_first_key_needs_a_rule"],
+            "//engine/agent:grant_keeper.cc": ["give_back_told_as_release"],
+            "//engine/agent:ownership.cc": ["token_is_proof_for_anybody"],
         },
         "//tests/io/net:peer_watch_test": {
             "//io/net:peer_watch.cc": ["unreachable_peer_told_once"],
@@ -825,7 +827,7 @@ mutants(
             ],
         },
         "//tests/io/thin:agent_driver_test": {
-            "//engine/agent:custodian.cc": ["restart_ends_portable_locks"],
+            "//engine/agent:member_leave.cc": ["restart_ends_portable_locks"],
             "//io/local:access_rules.cc": ["holder_without_its_secret"],
         },
         "//tests/scenarios:scenario_test": {
@@ -906,30 +908,29 @@ mutants(
             ],
         },
         "//tests/engine/agent:attached_locks_test": {
-            "//engine/agent:custodian.cc": [
-                "detached_lock_outlasts_its_cluster",
-                "moved_lock_is_no_longer_portable",
-            ],
-            "//engine/agent:custodian_shared.cc": [
+            "//engine/agent:custodian.cc": ["detached_lock_outlasts_its_cluster"],
+            "//engine/agent:shared_leases.cc": [
                 "expiry_reported_as_a_move",
                 "unreported_detachment_is_ignored",
             ],
         },
         "//tests/engine/agent:custodian_test": {
-            "//engine/agent:custodian_shared.cc": ["shared_lease_promised_as_its_anchor"],
-            "//engine/agent:custodian.cc": [
-                "clean_up_takes_the_whole_lane",
-                "closed_connection_waits_on",
-                "release_without_custody",
-            ],
-            "//engine/agent:custodian_requests.cc": [
-                "full_agent_refuses_holders",
-                "retry_takes_another_permit",
-                "stranger_adopts_an_orphan",
-            ],
             "//engine/agent:custody.cc": [
                 "promise_ignores_its_confirmation",
                 "promise_outlasts_leaving",
+            ],
+            "//engine/agent:grant_keeper.cc": [
+                "clean_up_takes_the_whole_lane",
+                "release_without_custody",
+            ],
+            "//engine/agent:holder_requests.cc": [
+                "full_agent_refuses_holders",
+                "stranger_adopts_an_orphan",
+            ],
+            "//engine/agent:shared_leases.cc": ["shared_lease_promised_as_its_anchor"],
+            "//engine/agent:waits.cc": [
+                "closed_connection_waits_on",
+                "retry_takes_another_permit",
             ],
         },
         "//tests/engine/holder:lease_holder_test": {

@@ -249,7 +249,7 @@ TEST_F(CustodianTest, ItUndoesAGrantThatItHasRefusedBeforeItLeaves) {
     Grant();
     EXPECT_EQ(replies_.at(id).answer.outcome, Outcome::kLeaving);
     EXPECT_FALSE(custodian_.MayLeave(now_));
-    Pass(Custodian::kReconnectGrace);
+    Pass(Waits::kReconnectGrace);
     ASSERT_TRUE(HasReleased());
     if (!hands_over) Complete();
     EXPECT_TRUE(custodian_.MayLeave(now_));
@@ -259,9 +259,9 @@ TEST_F(CustodianTest, ItUndoesAGrantThatItHasRefusedBeforeItLeaves) {
 TEST_F(CustodianTest, AWaiterKeepsItsPlaceForAMomentWithoutItsConnection) {
   Ask(kOwn, "key");
   custodian_.Step(now_, ClientDisconnected{kOwn});
-  Pass(Custodian::kReconnectGrace / 2);
+  Pass(Waits::kReconnectGrace / 2);
   EXPECT_TRUE(custodian_.withdrawals.empty());
-  Pass(Custodian::kReconnectGrace / 2);
+  Pass(Waits::kReconnectGrace / 2);
   EXPECT_EQ(custodian_.withdrawals.size(), 1);
 }
 
@@ -306,7 +306,7 @@ TEST_F(CustodianTest, AFullAgentTakesTheRequestsOfHolders) {
 }
 
 TEST_F(CustodianTest, AHolderHasMoreAtStakeThanAWaiter) {
-  using enum Custodian::Stake;
+  using enum ConnectionStake;
   Hold();
   EXPECT_EQ(custodian_.FindStake(kOwn), kVital);
   Listen(kOther);
@@ -526,7 +526,7 @@ TEST_F(CustodianTest, AnUnclaimedGrantStaysIfItsHolderShowsUpInTime) {
     custodian_.Step(now_, ClientDisconnected{kOwn});
     Grant();
     is_portable_ ? Name(kOther, kCheck, 7) : Ask(kOther, "key");
-    Pass(Custodian::kReconnectGrace);
+    Pass(Waits::kReconnectGrace);
     EXPECT_FALSE(HasReleased());
     if (is_portable_) continue;
     Kill(kOther);

@@ -141,19 +141,31 @@ TEST(GrantOwnershipTest, ATrustedUserMayUseOnlyLocalLocks) {
 }
 
 TEST_F(CustodyTableTest, ALockThatChangesItsLeaseKeepsWhatTheFirstHasGiven) {
-  Custody first = {.token = FencingToken(1)};
-  Custody second = {.token = FencingToken(2)};
-  Custody lock = {.token = FencingToken(3), .place = Custody::Place::kDetached};
+  AgentCore core({});
+  const auto add = [&core](uint64_t number, Custody::Place place) {
+    Custody added = {.token = FencingToken(number), .place = place};
+    core.shares[ResourceOfGrant(added)].Take(0);
+    return core.grants.Add(std::move(added)).token;
+  };
+  const FencingToken first = add(1, Custody::Place::kNode);
+  const FencingToken second = add(2, Custody::Place::kNode);
+  const FencingToken lock = add(3, Custody::Place::kDetached);
   SharedLeases leases;
-  leases.Open(second);
-  AgentLease& lease = leases.Open(first);
-  lease.confirmed_at = At(1);
-  lease.lease_end = At(9);
-  leases.Attach(lock, first);
-  leases.Attach(lock, second);
+  const auto attach = [&](FencingToken anchor, int at) {
+    ClientRenewal renewal = {.token = anchor,
+                             .terms = {.ttl = absl::Seconds(8)}};
+    renewal.shared.Make().asked.attach = {lock};
+    Answer answer = {.outcome = Outcome::kOk};
+    answer.shared.Make().is_renewed = true;
+    leases.TakeReport(core, At(at), renewal, answer);
+  };
+  attach(first, 1);
+  attach(second, 2);
+  const AgentLease& lease = *leases.Of(*core.grants.Find(first));
   EXPECT_TRUE(lease.locks.empty());
-  EXPECT_EQ(lock.confirmed_at, At(1));
-  EXPECT_EQ(lock.lease_end, At(9));
+  EXPECT_EQ(core.grants.Find(lock)->confirmed_at, At(1));
+  EXPECT_GT(lease.lease_end, At(8));
+  EXPECT_EQ(core.grants.Find(lock)->lease_end, lease.lease_end);
 }
 
 }  // namespace

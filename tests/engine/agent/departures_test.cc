@@ -14,7 +14,7 @@ using testing::HasSubstr;
 
 class AgentConnectionsTest : public CustodianTest {
  protected:
-  using Stake = Custodian::Stake;
+  using Stake = ConnectionStake;
 
   ConnectionId Choose(bool is_remote = false, ConnectionId busy = {}) const {
     return custodian_.ChooseToClose(
@@ -157,7 +157,7 @@ TEST_F(AgentLeavingTest, AWaiterHasTimeToRetryElsewhere) {
   Pass();
   EXPECT_EQ(OutcomeOf(id), Outcome::kLeaving);
   EXPECT_FALSE(custodian_.MayLeave(now_));
-  Pass(Custodian::kReconnectGrace);
+  Pass(Waits::kReconnectGrace);
   EXPECT_TRUE(custodian_.MayLeave(now_));
 }
 

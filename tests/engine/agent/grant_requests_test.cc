@@ -151,7 +151,7 @@ TEST_F(GrantRequestsTest, ACheckWhoseLockMovesMeanwhilePromisesNothing) {
   Hold();
   Pass(absl::Minutes(1));
   const uint64_t id = Name(kOwn, kCheck, 7);
-  EXPECT_EQ(LastCall().key, "key");
+  EXPECT_EQ(Last<RenewRequest>().key, "key");
   Notify(Belief::kLost, LossReason::kMoved);
   Complete();
   EXPECT_EQ(OutcomeOf(id), Outcome::kUnavailable);
@@ -226,9 +226,9 @@ TEST_F(GrantRequestsTest, AReleaseByOwnerNamesItsGrantForTheLog) {
   Send(kOwn, {.operation = kRelease,
               .lock = {.key = "key", .owner = "me"},
               .secret = 7});
-  EXPECT_EQ(LastCall().key, "key");
-  EXPECT_EQ(LastCall().owner, "me");
-  EXPECT_EQ(LastCall().token, token_);
+  EXPECT_EQ(LastCall().as<ReleaseCall>()->key, "key");
+  EXPECT_EQ(LastCall().as<ReleaseCall>()->owner, "me");
+  EXPECT_EQ(LastCall().as<ReleaseCall>()->token, token_);
 }
 
 TEST_F(GrantRequestsTest, AReleaseWithAnInvalidHeirKeepsTheLock) {

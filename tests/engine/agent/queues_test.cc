@@ -49,7 +49,8 @@ TEST(AgentLaneTest, CallersTakeTurns) {
 TEST_F(AgentCallTableTest, OnlyACallThatIsStillQueuedIsLate) {
   CallTable calls({.reads_open = 1}, absl::Seconds(5));
   RequestId last;
-  for (int i = 0; i < 4; ++i) last = calls.Add({}, GetRequest(), outbox_);
+  for (int i = 0; i < 4; ++i)
+    last = calls.Add(At(0), {}, GetRequest(), outbox_);
   for (int i = 0; i < 2; ++i) {
     calls.Take(Take<RequestSubmitted>().back().request, {});
     calls.OnTime(At(1), outbox_);
@@ -61,8 +62,8 @@ TEST_F(AgentCallTableTest, OnlyACallThatIsStillQueuedIsLate) {
 TEST_F(AgentCallTableTest, OnlyASuccessfulReadWidensTheWindowOfReads) {
   CallTable calls({}, absl::Seconds(5));
   const RequestId renewal =
-      calls.Add({.kind = NodeCall::Kind::kRenew}, RenewRequest(), outbox_);
-  for (int i = 0; i < 40; ++i) calls.Add({}, GetRequest(), outbox_);
+      calls.Add(At(0), {.purpose = RenewCall()}, RenewRequest(), outbox_);
+  for (int i = 0; i < 40; ++i) calls.Add(At(0), {}, GetRequest(), outbox_);
   const auto count_opened = [&](RequestId request, Outcome outcome) {
     Take<RequestSubmitted>();
     calls.Take(request, {.outcome = outcome});
@@ -77,7 +78,7 @@ TEST_F(AgentCallTableTest, OnlyASuccessfulReadWidensTheWindowOfReads) {
 TEST_F(AgentCallTableTest, AnAcquireIsDetachedOnlyOnce) {
   CallTable calls({}, absl::Seconds(5));
   const RequestId acquire =
-      calls.Add({.kind = NodeCall::Kind::kAcquire}, AcquireRequest(), outbox_);
+      calls.Add(At(0), {.purpose = AcquireCall()}, AcquireRequest(), outbox_);
   Take<RequestSubmitted>();
   calls.Detach(acquire, At(1));
   calls.Detach(acquire, At(2));

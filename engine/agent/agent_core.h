@@ -1,0 +1,81 @@
+#ifndef ENGINE_AGENT_AGENT_CORE_H_
+#define ENGINE_AGENT_AGENT_CORE_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "engine/agent/agent_outbox.h"
+#include "engine/agent/call_table.h"
+#include "engine/agent/client_table.h"
+#include "engine/agent/custody.h"
+#include "engine/agent/node_call.h"
+#include "engine/agent/notice_board.h"
+#include "engine/agent/shares.h"
+#include "engine/base/shared_bytes.h"
+
+namespace cachalot {
+
+struct CustodianOptions {
+  LeaseOptions lease;  // the node's
+  AgentLimits limits;
+  // Random. Makes the Portable::attempt of an acquire without an idempotency
+  // key.
+  uint64_t salt = 0;
+  SharedBytes embedder;  // its AcquireRequest::client
+};
+
+// The tables that all parts of a Custodian share, and the changes that concern
+// several tables at once. Between steps:
+//
+// - Each call, grant and connection in use is counted in `shares`.
+// - ClientConnection::bound has the grants that are bound to that connection.
+// - A closed connection stays in `clients` while it is in use or pinned.
+struct AgentCore {
+  explicit AgentCore(const CustodianOptions& given);
+
+  bool Supports(uint32_t feature) const {
+    return (features.value_or(0) & feature) != 0;
+  }
+
+  // Charges the call to its caller, and pins its connections. With `after`, the
+  // call is deferred until that call has been answered.
+  RequestId Begin(NodeCall&& call, Request&& body, RequestId after = {});
+  // Removes the call and its charge. Its connections stay pinned, so that the
+  // answer can still use them, until Finish().
+  NodeCall Take(RequestId request, const Answer& answer);
+  void Finish(RequestId request, const NodeCall& call);
+  void Withdraw(RequestId request) { calls.Withdraw(request, outbox); }
+
+  // Both do nothing if there is no such connection.
+  void Pin(ConnectionId id);
+  void Unpin(ConnectionId id);
+  // To be called after a change of `client`, which this may remove.
+  void Settle(ClientConnection& client) {
+    clients.Settle(client, shares, outbox);
+  }
+  // Has the grants of this connection swept at `at`, if its program has gone.
+  void SweepIfGone(ConnectionId id, SlowInstant at);
+
+  // `id` may be none, in these two.
+  void Bind(Custody& custody, ConnectionId id);
+  void NameBy(Custody& custody, ConnectionId id);
+
+  // These two make a promise (README.md, A1).
+  void ReplyHeld(const ReplyTo& to, Answer&& answer, Custody& custody);
+  void ReplyPromise(const ReplyTo& to, Custody& custody, bool tells_revocation);
+
+  CustodianOptions options;
+  Now now;                           // of the current step
+  std::optional<uint32_t> features;  // nothing before the first session
+  NodeId node;                       // of the last session
+  ClientTable clients;
+  CustodyTable grants;
+  CallTable calls;
+  Shares shares;
+  NoticeBoard board;
+  AgentOutbox outbox;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_AGENT_AGENT_CORE_H_

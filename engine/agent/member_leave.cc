@@ -1,0 +1,117 @@
+#include "engine/agent/member_leave.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "engine/base/check.h"
+
+namespace cachalot {
+namespace {
+
+// The agent's own revocations take turns with the requests of its clients.
+constexpr uint64_t kOwnCaller = kEmbedder.value() + 1;
+
+// A client that was asked to release its lock must learn that it has.
+bool IsReleaseOfClient(const NodeCall& call) {
+  return call.is<ReleaseCall>() && !call.origin.client.is_embedder;
+}
+
+}  // namespace
+
+void MemberLeave::Begin(const AgentCore& core, const LeaveTerms& terms) {
+  pending_ = {.terms = terms,
+              .by = core.now.fast + core.options.lease.leave_timeout};
+}
+
+std::optional<LossReason> MemberLeave::Await(const Custody& custody) {
+  if (!has_begun()) return std::nullopt;
+  const LeaveTerms& terms = pending_->terms;
+  if (custody.is_portable() && terms.hands_over && !custody.is_unclaimed())
+    return std::nullopt;
+  if (custody.is_embedded() && terms.ends_embedder && !custody.is_revoked())
+    return std::nullopt;
+  pending_->awaited.insert(custody.token);
+  if (pending_->has_revoked) pending_->unrevoked.insert(custody.token);
+  // An unclaimed grant has no holder to tell, and only this agent undoes it.
+  if (custody.is_unclaimed()) return std::nullopt;
+  return terms.reason;
+}
+
+// The revocation keeps a grant from being renewed at another member. The
+// answers make room in the lane, and bring the next turn.
+void MemberLeave::OnTime(AgentCore& core) {
+  if (core.now.fast < deadline()) return;
+  auto& unrevoked = pending_->unrevoked;
+  if (!std::exchange(pending_->has_revoked, true))
+    unrevoked = pending_->awaited;
+  while (!unrevoked.empty() && core.now.fast < core.grants.session_end() &&
+         core.calls.HasUpkeepRoom(kOwnCaller)) {
+    const Custody* const custody =
+        core.grants.Find(unrevoked.extract(unrevoked.begin()).value());
+    if (custody == nullptr || !custody->is_portable() ||
+        custody->is_unclaimed()) {
+      continue;
+    }
+    core.Begin(
+        {{.client = {.caller = kOwnCaller}}, RevokeOwnCall{custody->token}},
+        RevokeRequest{custody->key, custody->token,
+                      "its agent left the cluster"});
+  }
+}
+
+void MemberLeave::OnAnswer(const RevokeOwnCall& call, Outcome outcome) {
+  if (outcome == Outcome::kOk || outcome == Outcome::kNotHeld) return;
+  if (has_begun() && pending_->has_revoked)
+    pending_->unrevoked.insert(call.token);
+}
+
+bool MemberLeave::IsDue(const AgentCore& core, const Now& now) const {
+  if (!has_begun()) return true;
+  const auto is_release = [](const auto& entry) {
+    return IsReleaseOfClient(entry.second);
+  };
+  if (pending_->awaited.empty() && !core.calls.has_backlog() &&
+      (pending_->terms.hands_over ||
+       absl::c_none_of(core.calls.all(), is_release))) {
+    return true;
+  }
+  // Without a session the member can do nothing more for its clients.
+  return pending_->has_revoked &&
+         core.grants.session_promised_until() <= now.slow &&
+         (core.grants.session_end() <= now.fast || !HasDuties(core));
+}
+
+// Later requests of clients do not count, or they could keep the member here.
+bool MemberLeave::HasDuties(const AgentCore& core) const {
+  return !pending_->unrevoked.empty() ||
+         absl::c_any_of(core.calls.all(), [this](const auto& entry) {
+           const NodeCall& call = entry.second;
+           return call.is<RevokeOwnCall>() ||
+                  (IsReleaseOfClient(call) && !pending_->terms.hands_over &&
+                   call.asked_at <= pending_->by);
+         });
+}
+
+Deadline MemberLeave::NextDeadline(const AgentCore& core,
+                                   const Now& last_turn) const {
+  Deadline next;
+  if (!has_begun()) return next;
+  if (!pending_->has_revoked) {
+    next.fast = pending_->by;
+    return next;
+  }
+  if (core.grants.session_promised_until() > last_turn.slow)
+    next.slow = core.grants.session_promised_until();
+  if (core.grants.session_end() > last_turn.fast)
+    next.fast = core.grants.session_end();
+  return next;
+}
+
+void MemberLeave::CheckInvariants(const CustodyTable& grants) const {
+  if (!has_begun()) return;
+  for (const FencingToken token : pending_->awaited)
+    CHECK(grants.Find(token) != nullptr) << token;
+}
+
+}  // namespace cachalot
