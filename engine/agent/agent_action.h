@@ -48,9 +48,10 @@ struct LogChange {
   std::string text;
 };
 
-// The first two are events for the node.
-using AgentAction = std::variant<RequestSubmitted, RequestWithdrawn, SendReply,
-                                 ForgetClient, TellEmbedder, LogChange>;
+// The first three are events for the node.
+using AgentAction =
+    std::variant<RequestSubmitted, RequestWithdrawn, LeaveRequested, SendReply,
+                 ForgetClient, TellEmbedder, LogChange>;
 using AgentActions = std::vector<AgentAction>;
 
 }  // namespace cachalot

@@ -80,10 +80,17 @@ struct LeaveTerms {
   bool ends_embedder = false;
 };
 
-// The member is to leave, once Custodian::MayLeave().
+// The member is to leave. The action LeaveRequested follows when its holders
+// have had their time. If a leave is pending, only `how` counts.
 struct LeaveBegun {
   LeaveTerms terms;
+  LeaveRequested how;
 };
+
+// Whether the node may answer with LeaveRefused.
+inline bool MayBeRefused(const LeaveRequested& how) {
+  return !how.comes_back && !how.is_forced;
+}
 
 // TurnEnded follows each batch of events, and each deadline. The last four are
 // actions of the node.

@@ -131,8 +131,7 @@ void Custodian::On(ValidityUnread event) {
 
 void Custodian::On(const LeaveBegun& event) {
   MemberLeave& leave = keeper_.leave();
-  if (leave.has_begun()) return;
-  leave.Begin(core_, event.terms);
+  if (!leave.AddOrder(core_, event)) return;
   for (const FencingToken token : core_.grants.ListTokens())
     keeper_.TellOfLeaving(core_, *core_.grants.Find(token));
   waits_.OnLeaveBegun(core_, leave.deadline());
@@ -215,7 +214,9 @@ void Custodian::On(const AnnounceSession& event) {
   if (!former.IsNone() && former != core_.node) keeper_.OnStartOver(core_);
 }
 
-void Custodian::On(const LeaveRefused& /*event*/) { keeper_.leave().Cancel(); }
+void Custodian::On(const LeaveRefused& /*event*/) {
+  keeper_.leave().OnRefused(core_);
+}
 
 // --- Time --------------------------------------------------------------------
 
@@ -234,6 +235,7 @@ void Custodian::On(TurnEnded /*event*/) {
   if (!keeper_.leave().has_begun()) keeper_.lapsed().LookUp(core_);
   keeper_.leave().OnTime(core_);
   core_.board.OnTime(now, core_.outbox);
+  keeper_.leave().RequestIfDue(core_);
 }
 
 void Custodian::AnswerLate(RequestId request) {
@@ -260,8 +262,7 @@ Deadline Custodian::NextDeadline() const {
   next.fast = std::min({grants.fast, leave.fast, core_.board.NextDeadline(),
                         core_.calls.NextDeadline(), waits_.NextDeadline(),
                         keeper_.lapsed().NextDue(last_turn_.fast)});
-  if (keeper_.leases().has_ended())
-    next.fast = std::min(last_turn_.fast, leave.fast);
+  if (keeper_.leases().has_ended()) next.fast = last_turn_.fast;
   return next;
 }
 

@@ -38,9 +38,6 @@ class Custodian {
                                   AgentActions spare = {});
   // When TurnEnded is due, if no other event comes first.
   Deadline NextDeadline() const;
-  bool MayLeave(const Now& now) const {
-    return keeper_.leave().IsDue(core_, now);
-  }
 
   // --- Views, for the log, the status and the limit of connections -----------
 
@@ -54,6 +51,7 @@ class Custodian {
   const ClientConnection* FindClient(ConnectionId id) const {
     return core_.clients.Find(id);
   }
+  const MemberLeave& leave() const { return keeper_.leave(); }
   const CustodyTable& grants() const { return core_.grants; }
   ConnectionStake FindStake(ConnectionId id) const {
     return FindConnectionStake(core_, id);

@@ -19,9 +19,37 @@ bool IsReleaseOfClient(const NodeCall& call) {
 
 }  // namespace
 
-void MemberLeave::Begin(const AgentCore& core, const LeaveTerms& terms) {
-  pending_ = {.terms = terms,
-              .by = core.now.fast + core.options.lease.leave_timeout};
+bool MemberLeave::AddOrder(AgentCore& core, const LeaveBegun& order) {
+  const bool is_first = !has_begun();
+  if (is_first) {
+    pending_ = {.terms = order.terms,
+                .by = core.now.fast + core.options.lease.leave_timeout};
+  }
+  pending_->orders.push_back(order.how);
+  if (pending_->is_requested) Request(core);
+  return is_first;
+}
+
+void MemberLeave::OnRefused(AgentCore& core) {
+  if (!has_begun()) return;
+  std::erase_if(pending_->orders, MayBeRefused);
+  if (pending_->orders.empty()) return pending_.reset();
+  if (pending_->is_requested) Request(core);
+}
+
+// Asks for what satisfies all orders.
+void MemberLeave::Request(AgentCore& core) {
+  LeaveRequested all = {.comes_back = true};
+  for (const LeaveRequested& order : pending_->orders) {
+    all.comes_back &= order.comes_back;
+    all.is_forced |= order.is_forced;
+  }
+  pending_->is_requested = true;
+  core.outbox.Add(all);
+}
+
+void MemberLeave::RequestIfDue(AgentCore& core) {
+  if (awaits_holders() && IsDue(core)) Request(core);
 }
 
 std::optional<LossReason> MemberLeave::Await(const Custody& custody) {
@@ -66,8 +94,8 @@ void MemberLeave::OnAnswer(const RevokeOwnCall& call, Outcome outcome) {
     pending_->unrevoked.insert(call.token);
 }
 
-bool MemberLeave::IsDue(const AgentCore& core, const Now& now) const {
-  if (!has_begun()) return true;
+bool MemberLeave::IsDue(const AgentCore& core) const {
+  const Now& now = core.now;
   const auto is_release = [](const auto& entry) {
     return IsReleaseOfClient(entry.second);
   };
@@ -97,6 +125,10 @@ Deadline MemberLeave::NextDeadline(const AgentCore& core,
                                    const Now& last_turn) const {
   Deadline next;
   if (!has_begun()) return next;
+  if (awaits_holders() && IsDue(core)) {
+    next.fast = last_turn.fast;
+    return next;
+  }
   if (!pending_->has_revoked) {
     next.fast = pending_->by;
     return next;
@@ -110,6 +142,7 @@ Deadline MemberLeave::NextDeadline(const AgentCore& core,
 
 void MemberLeave::CheckInvariants(const CustodyTable& grants) const {
   if (!has_begun()) return;
+  CHECK(!pending_->orders.empty());
   for (const FencingToken token : pending_->awaited)
     CHECK(grants.Find(token) != nullptr) << token;
 }

@@ -2,6 +2,7 @@
 #define ENGINE_AGENT_MEMBER_LEAVE_H_
 
 #include <optional>
+#include <vector>
 
 #include "absl/container/btree_set.h"
 #include "engine/agent/agent_core.h"
@@ -9,9 +10,12 @@
 
 namespace cachalot {
 
-// When a member may leave: once its holders have released their locks, or
-// their promises have ended (README.md, A1). Between steps, each grant that the
-// member waits for is in the CustodyTable.
+// Asks the node to leave, once the member's holders have released their locks
+// or their promises have ended (README.md, A1). Between steps:
+//
+// - A pending leave has at least one order, and the node has been told either
+//   none of them or all.
+// - Each grant that the member waits for is in the CustodyTable.
 class MemberLeave {
  public:
   bool has_begun() const { return pending_.has_value(); }
@@ -20,10 +24,15 @@ class MemberLeave {
     return has_begun() ? pending_->by : FastInstant::Never();
   }
 
-  // REQUIRES: !has_begun().
-  void Begin(const AgentCore& core, const LeaveTerms& terms);
-  // The node has refused to leave.
-  void Cancel() { pending_.reset(); }
+  // Whether the leave has begun, and the node has not been told yet.
+  bool awaits_holders() const { return has_begun() && !pending_->is_requested; }
+
+  // Returns true for the first order. The caller must then pass each grant to
+  // Await().
+  bool AddOrder(AgentCore& core, const LeaveBegun& order);
+  // The node has refused to leave. The member stays, unless it has an order
+  // that cannot be refused.
+  void OnRefused(AgentCore& core);
 
   // Waits for this grant, if it stands in the way. Returns the reason with
   // which the caller must then revoke it.
@@ -35,8 +44,8 @@ class MemberLeave {
   // After the deadline, revokes the portable grants that remain.
   void OnTime(AgentCore& core);
   void OnAnswer(const RevokeOwnCall& call, Outcome outcome);
-  bool IsDue(const AgentCore& core, const Now& now) const;
-  // The first time after `last_turn` at which anything changes.
+  // At the end of a turn.
+  void RequestIfDue(AgentCore& core);
   Deadline NextDeadline(const AgentCore& core, const Now& last_turn) const;
 
   void CheckInvariants(const CustodyTable& grants) const;
@@ -46,6 +55,8 @@ class MemberLeave {
 
   struct Pending {
     LeaveTerms terms;
+    std::vector<LeaveRequested> orders;
+    bool is_requested = false;  // the node has been told
     FastInstant by;
     absl::btree_set<FencingToken> awaited;  // it leaves when these have ended
     bool has_revoked = false;               // `by` has passed
@@ -53,6 +64,8 @@ class MemberLeave {
     absl::btree_set<FencingToken> unrevoked;
   };
 
+  void Request(AgentCore& core);
+  bool IsDue(const AgentCore& core) const;
   bool HasDuties(const AgentCore& core) const;
 
   std::optional<Pending> pending_;

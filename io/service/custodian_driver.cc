@@ -71,6 +71,10 @@ void CustodianDriver::CarryOut(AgentAction& action) {
             engine_->Submit(submitted.request, std::move(submitted.body));
           },
           [this](RequestWithdrawn withdrawn) { engine_->Learn(withdrawn); },
+          [this](LeaveRequested how) {
+            embedder_->OnLeaveRequested(how);
+            engine_->Learn(how);
+          },
           [this](SendReply& send) {
             clients_->Send(send.connection, std::move(send.reply));
           },

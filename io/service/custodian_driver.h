@@ -21,6 +21,8 @@ class CustodianDriver {
   class Embedder {
    public:
     virtual ~Embedder() = default;
+    // The engine is told to leave. Does not call back.
+    virtual void OnLeaveRequested(const LeaveRequested& how) = 0;
     // May call the CustodianDriver.
     virtual void Deliver(EmbedderEvent&& event) = 0;
   };

@@ -414,15 +414,18 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
     return done(RefuseToLeave(obstacle));
   }
   gate_.NoteLeaving();
-  if (!shutdown_.Begin(std::move(done), how)) return;
-  holder_wait_ = wait;
-  ScheduleWaitReport();
+  const bool is_first = !shutdown_.has_begun();
+  if (!shutdown_.Add(std::move(done), how)) return;
+  if (is_first) {
+    holder_wait_ = wait;
+    ScheduleWaitReport();
+  }
   custodian_.ReadClock();
   custodian_.Step(LeaveBegun{{.reason = reason,
                               .hands_over = hands_over,
-                              .ends_embedder = wait == HolderWait::kNone}});
+                              .ends_embedder = wait == HolderWait::kNone},
+                             how});
   for (const auto& [token, grant] : grants_.all()) ReportIfUnread(*grant);
-  LeaveIfDue();
 }
 
 // A holder that reads its validity after it was told of the loss reads zero.
@@ -430,13 +433,6 @@ void LockService::ReportIfUnread(const Grant& grant) {
   if (holder_wait_ == HolderWait::kAsTold && grant.is_loss_told() &&
       !grant.was_read()) {
     custodian_.Step(ValidityUnread{grant.token()});
-  }
-}
-
-void LockService::LeaveIfDue() {
-  if (shutdown_.awaits_holders() &&
-      custodian_.custodian().MayLeave(custodian_.now())) {
-    shutdown_.Proceed();
   }
 }
 
@@ -449,7 +445,7 @@ void LockService::ScheduleWaitReport() {
 void LockService::ReportWait() {
   report_wait_at_ = FastInstant::Never();
   const bool awaits_work = work_.is_draining();
-  if (!awaits_work && !shutdown_.awaits_holders()) return;
+  if (!awaits_work && !custodian_.custodian().leave().awaits_holders()) return;
   std::vector<std::string> keys = grants_.ListKeys([&](const Grant& grant) {
     return awaits_work ? grant.worker() != std::thread::id()
                        : grant.is_loss_told();
@@ -625,8 +621,8 @@ void LockService::OnLeaveRefused(const LeaveRefused& refused) {
   if (!shutdown_.has_begun()) {
     gate_.NoteStaying();
     if (!drain_.has_begun()) work_.Reopen();
-    custodian_.Step(refused);
   }
+  custodian_.Step(refused);
   LogLeaveRefused(driver_->log(), refused.reason);
   Answer refusal = RefuseToLeave(refused.reason);
   absl::StrAppend(&refusal.text,
@@ -645,7 +641,6 @@ void LockService::OnTurnEnded(const Now& now) {
   custodian_.OnTurnEnded(now);
   if (drain_.has_begun() && !is_forked()) drain_.Advance(now.fast);
   if (!is_forked()) work_.Advance(grants_);
-  if (!is_forked()) LeaveIfDue();
   if (report_wait_at_ <= now.fast && !is_forked()) ReportWait();
 }
 

@@ -232,7 +232,6 @@ class LockService : private EngineDriver::Delegate,
   std::string FindObstacle(const LeaveRequested& how) const;
   Answer StopUnlessNeeded(bool is_needed);
   void ReportIfUnread(const Grant& grant);
-  void LeaveIfDue();
   // Logs for which locks the end waits, if it still waits after a second.
   void ScheduleWaitReport();
   void ReportWait();
@@ -241,6 +240,9 @@ class LockService : private EngineDriver::Delegate,
   void AbandonCalls();
   void AbandonGrants();
 
+  void OnLeaveRequested(const LeaveRequested& how) override {
+    shutdown_.OnRequested(how);
+  }
   void Deliver(EmbedderEvent&& event) override;
   void Deliver(AnswerRequest& answered);
   void Deliver(const NotifyHolder& notice);

@@ -1,6 +1,7 @@
 #include "io/service/shutdown_sequence.h"
 
 #include "absl/algorithm/container.h"
+#include "engine/agent/agent_event.h"
 #include "io/service/service_log.h"
 
 namespace cachalot {
@@ -28,48 +29,28 @@ bool RemainsAVoter(EngineDriver& driver) {
 
 }  // namespace
 
-bool ShutdownSequence::Begin(Done done, const LeaveRequested& how) {
+bool ShutdownSequence::Add(Done done, const LeaveRequested& how) {
   if (has_left_) {
     done(AnswerToLeaver(how, comes_back_));
     return false;
   }
+  if (leavers_.empty()) {
+    comes_back_ = how.comes_back;
+    LogLeaving(driver_.log(), how.comes_back);
+  }
   leavers_.push_back({std::move(done), how});
-  if (leavers_.size() > 1) {
-    if (!awaits_holders()) TellEngine();
-    return false;
-  }
-
-  comes_back_ = how.comes_back;
-  LogLeaving(driver_.log(), how.comes_back);
-  awaits_holders_ = true;
   return true;
-}
-
-void ShutdownSequence::Proceed() {
-  awaits_holders_ = false;
-  TellEngine();
-}
-
-void ShutdownSequence::TellEngine() {
-  LeaveRequested all = {.comes_back = true};
-  for (const Leaver& leaver : leavers_) {
-    all.comes_back &= leaver.how.comes_back;
-    all.is_forced |= leaver.how.is_forced;
-  }
-  comes_back_ = all.comes_back;
-  driver_.Learn(all);
 }
 
 std::vector<ShutdownSequence::Done> ShutdownSequence::OnRefused() {
   std::vector<Done> refused;
   for (Leaver& leaver : std::exchange(leavers_, {})) {
-    if (leaver.how.comes_back || leaver.how.is_forced) {
+    if (!MayBeRefused(leaver.how)) {
       leavers_.push_back(std::move(leaver));
     } else {
       refused.push_back(std::move(leaver.done));
     }
   }
-  if (!leavers_.empty()) TellEngine();
   return refused;
 }
 

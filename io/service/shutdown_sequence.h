@@ -10,8 +10,8 @@
 
 namespace cachalot {
 
-// How a member leaves: it waits for its holders, tells the engine, and answers
-// all who asked. One thread.
+// Answers all who have asked a member to leave. The Custodian decides when the
+// engine is told. One thread.
 class ShutdownSequence {
  public:
   using Done = absl::AnyInvocable<void(Answer&&)>;
@@ -19,17 +19,16 @@ class ShutdownSequence {
   // `driver` is not owned and outlives this object.
   explicit ShutdownSequence(EngineDriver& driver) : driver_(driver) {}
 
-  // True for the first call: holders are to be told then.
-  bool Begin(Done done, const LeaveRequested& how);
-  // No holder is left to wait for. REQUIRES: awaits_holders().
-  void Proceed();
+  // False if the member has left: `done` has then been called.
+  bool Add(Done done, const LeaveRequested& how);
+  // The engine is told to leave in this way.
+  void OnRequested(const LeaveRequested& how) { comes_back_ = how.comes_back; }
   void OnLeft();
   // Returns the callers that are refused. A shutdown goes on.
   std::vector<Done> OnRefused();
   std::vector<Done> TakeLeavers();
 
   bool has_begun() const { return !leavers_.empty() || has_left_; }
-  bool awaits_holders() const { return awaits_holders_; }
   bool has_left() const { return has_left_; }
 
  private:
@@ -38,13 +37,9 @@ class ShutdownSequence {
     LeaveRequested how;
   };
 
-  // Tells the engine what satisfies all of `leavers_`.
-  void TellEngine();
-
   EngineDriver& driver_;
   std::vector<Leaver> leavers_;
   bool comes_back_ = false;  // LeaveRequested::comes_back
-  bool awaits_holders_ = false;
   bool has_left_ = false;
 };
 

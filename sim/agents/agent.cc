@@ -60,6 +60,7 @@ void Agent::Step(const Now& now, AgentEvent&& event) {
             [this](RequestWithdrawn withdrawn) {
               withdrawals_.push_back(withdrawn.request);
             },
+            [this](LeaveRequested how) { leaves_.push_back(how); },
             [this](SendReply& send) { replies_.push_back(std::move(send)); },
             [this](ForgetClient forget) { closed_.erase(forget.connection); },
             [this](TellEmbedder& tell) {
@@ -116,7 +117,8 @@ void Agent::Stepped(const World& world, const Actions& actions) {
       if (notice->belief == Belief::kLost) {
         own_numbers_.erase(own);
         // The Custodian must have waited for the holder before the leave.
-        const bool has_left = is_leaving_ && leaves_.empty() &&
+        const bool has_left = is_leaving() &&
+                              !custodian_.leave().awaits_holders() &&
                               notice->reason == LossReason::kLeft;
         if (embedder_.has_value() && !has_left)
           embedder_->EndUse(world, notice->token);
@@ -127,7 +129,7 @@ void Agent::Stepped(const World& world, const Actions& actions) {
       standing_ = *standing;
     } else if (const auto* refused = std::get_if<LeaveRefused>(&action)) {
       Step(world.Read(host_), *refused);
-      is_leaving_ = false;
+      has_work_ = true;
     }
     DeliverToEmbedder(world);
   }
@@ -159,12 +161,11 @@ void Agent::TellPromises(const World& world) {
 void Agent::BeginLeave(const World& world, const LeaveRequested& how,
                        bool hands_over) {
   if (hands_over && embedder_.has_value()) embedder_->ShutDown(world);
-  Step(world.Read(host_),
-       LeaveBegun{
-           {standing_.was_kicked ? LossReason::kKicked : LossReason::kLeft,
-            hands_over, /*ends_embedder=*/hands_over}});
-  leaves_.push_back(how);
-  is_leaving_ = has_work_ = true;
+  Step(world.Read(host_), LeaveBegun{{standing_.was_kicked ? LossReason::kKicked
+                                                           : LossReason::kLeft,
+                                      hands_over, /*ends_embedder=*/hands_over},
+                                     how});
+  has_work_ = true;
   due_ = world.now();
 }
 
@@ -186,11 +187,8 @@ void Agent::RunTurn(World& world) {
   DeliverToEmbedder(world);
   Submit(world);
   if (recounts) custodian_.CheckInvariants();
-  if (!leaves_.empty() && custodian_.MayLeave(now)) {
-    for (const LeaveRequested& how : std::exchange(leaves_, {})) {
-      world.LeaveNow(host_, how);
-    }
-  }
+  for (const LeaveRequested& how : std::exchange(leaves_, {}))
+    world.LeaveNow(host_, how);
   due_ = FindDue(world);
 }
 
@@ -268,7 +266,7 @@ Greeting Agent::Greet(const World& world) const {
           .cluster = node.identity().cluster,
           .cluster_name = node.options().cluster,
           .has_leader = standing_.has_leader,
-          .has_session = standing_.has_session && !is_leaving_};
+          .has_session = standing_.has_session && !is_leaving()};
 }
 
 void Agent::Submit(World& world) {

@@ -54,7 +54,7 @@ class Agent {
   void BeginLeave(const World& world, const LeaveRequested& how,
                   bool hands_over);
 
-  bool is_leaving() const { return is_leaving_; }
+  bool is_leaving() const { return custodian_.leave().has_begun(); }
   // Until then a client may count on a lock that ends with this member.
   SlowInstant promised_until() const {
     return custodian_.grants().session_promised_until();
@@ -91,6 +91,7 @@ class Agent {
   AgentActions spare_;
   std::vector<RequestSubmitted> submissions_;
   std::vector<RequestId> withdrawals_;
+  std::vector<LeaveRequested> leaves_;
   std::vector<SendReply> replies_;
   std::vector<EmbedderEvent> undelivered_;
   std::optional<EmbeddedProgram> embedder_;
@@ -101,9 +102,7 @@ class Agent {
   uint64_t turns_ = 0;
   bool has_had_clients_ = false;  // only they have portable grants
   bool has_work_ = false;
-  bool is_leaving_ = false;
   AnnounceStanding standing_;
-  std::vector<LeaveRequested> leaves_;  // that the node has not heard of
   // The custodian's number of each of the world's requests, until its answer or
   // the end of its grant; and the reverse, until its answer.
   std::map<RequestId, RequestId> own_numbers_;

@@ -104,12 +104,12 @@ TEST_F(CustodianTest, LeavingRepeatsRevocationsUntilEachIsDone) {
   Complete(Outcome::kUnknown);
   std::set<FencingToken> revoked;
   while (!submitted().empty()) {
-    EXPECT_FALSE(custodian_.MayLeave(now_));
+    EXPECT_FALSE(custodian_.AsksToLeave(now_));
     revoked.insert(std::get<RevokeRequest>(submitted().back().body).token);
     Complete();
   }
   EXPECT_EQ(revoked.size(), 40);
-  EXPECT_TRUE(custodian_.MayLeave(now_));
+  EXPECT_TRUE(custodian_.AsksToLeave(now_));
 }
 
 TEST_F(CustodianTest, LeavingGivesUpItsRevocationsWithTheSession) {
@@ -117,10 +117,10 @@ TEST_F(CustodianTest, LeavingGivesUpItsRevocationsWithTheSession) {
   const FastInstant session_end = custodian_.grants().session_end();
   custodian_.Step(now_, LeaveBegun());
   Pass(LeaseOptions().leave_timeout);
-  EXPECT_FALSE(custodian_.MayLeave(now_));
+  EXPECT_FALSE(custodian_.AsksToLeave(now_));
   EXPECT_EQ(custodian_.NextDeadline().fast, session_end);
   Pass(session_end - now_.fast);
-  EXPECT_TRUE(custodian_.MayLeave(now_));
+  EXPECT_TRUE(custodian_.AsksToLeave(now_));
 }
 
 TEST_F(CustodianTest, AnAnchorNeedsItsFeature) {
@@ -233,12 +233,12 @@ TEST_F(CustodianTest, ItLeavesWhenTheHolderHasReleased) {
   Hold();
   custodian_.Step(now_, LeaveBegun{{.hands_over = false}});
   Pass(absl::Seconds(1));
-  EXPECT_FALSE(custodian_.MayLeave(now_));
+  EXPECT_FALSE(custodian_.AsksToLeave(now_));
   EXPECT_FALSE(HasReleased());
   Name(kOwn, kRelease, 7);
-  EXPECT_FALSE(custodian_.MayLeave(now_));
+  EXPECT_FALSE(custodian_.AsksToLeave(now_));
   Complete();
-  EXPECT_TRUE(custodian_.MayLeave(now_));
+  EXPECT_TRUE(custodian_.AsksToLeave(now_));
 }
 
 TEST_F(CustodianTest, ItUndoesAGrantThatItHasRefusedBeforeItLeaves) {
@@ -248,11 +248,11 @@ TEST_F(CustodianTest, ItUndoesAGrantThatItHasRefusedBeforeItLeaves) {
     custodian_.Step(now_, LeaveBegun{{.hands_over = hands_over}});
     Grant();
     EXPECT_EQ(replies_.at(id).answer.outcome, Outcome::kLeaving);
-    EXPECT_FALSE(custodian_.MayLeave(now_));
+    EXPECT_FALSE(custodian_.AsksToLeave(now_));
     Pass(Waits::kReconnectGrace);
     ASSERT_TRUE(HasReleased());
     if (!hands_over) Complete();
-    EXPECT_TRUE(custodian_.MayLeave(now_));
+    EXPECT_TRUE(custodian_.AsksToLeave(now_));
   }
 }
 
@@ -448,10 +448,10 @@ TEST_F(CustodianTest,
   custodian_.Step(now_, LeaveBegun{{.hands_over = true}});
   now_.fast = now_.fast + absl::Seconds(6);
   Pass();
-  EXPECT_FALSE(custodian_.MayLeave(now_));
+  EXPECT_FALSE(custodian_.AsksToLeave(now_));
   EXPECT_TRUE(submitted().empty());
   custodian_.Step(now_, LeaveRefused());
-  EXPECT_TRUE(custodian_.MayLeave(now_));
+  EXPECT_FALSE(custodian_.leave().has_begun());
   Pass(custodian_.NextDeadline().slow - now_.slow);
   EXPECT_TRUE(HasReleased());
 }

@@ -156,9 +156,9 @@ TEST_F(AgentLeavingTest, AWaiterHasTimeToRetryElsewhere) {
   custodian_.Step(now_, LeaveBegun());
   Pass();
   EXPECT_EQ(OutcomeOf(id), Outcome::kLeaving);
-  EXPECT_FALSE(custodian_.MayLeave(now_));
+  EXPECT_FALSE(custodian_.AsksToLeave(now_));
   Pass(Waits::kReconnectGrace);
-  EXPECT_TRUE(custodian_.MayLeave(now_));
+  EXPECT_TRUE(custodian_.AsksToLeave(now_));
 }
 
 TEST_F(AgentLeavingTest, AGrantAfterTheTimeoutIsRevokedAtOnce) {
@@ -181,7 +181,7 @@ TEST_F(AgentLeavingTest, TheRevocationOfALockThatHasEndedIsNotRepeated) {
       Notify(Belief::kLost, LossReason::kRevoked);
     Complete(outcome);
     EXPECT_TRUE(submitted().empty());
-    EXPECT_TRUE(custodian_.MayLeave(now_));
+    EXPECT_TRUE(custodian_.AsksToLeave(now_));
   }
 }
 
@@ -197,7 +197,7 @@ TEST_F(AgentLeavingTest, AnAgentThatStaysRepeatsNoRevocation) {
 TEST_F(AgentLeavingTest, AProcessThatEndsWaitsForItsClients) {
   Hold();
   custodian_.Step(now_, LeaveBegun{{.ends_embedder = true}});
-  EXPECT_FALSE(custodian_.MayLeave(now_));
+  EXPECT_FALSE(custodian_.AsksToLeave(now_));
 }
 
 TEST_F(AgentLeavingTest, OnlyALockThatEndsWithTheMemberIsLoggedAsLost) {
@@ -213,6 +213,42 @@ TEST_F(AgentLeavingTest, OnlyALockThatEndsWithTheMemberIsLoggedAsLost) {
   EXPECT_FALSE(is_logged(kAllFeatures, /*is_revoked=*/false));
   EXPECT_TRUE(is_logged(kAllFeatures, /*is_revoked=*/true));
   EXPECT_TRUE(is_logged(/*features=*/0, /*is_revoked=*/false));
+}
+
+TEST_F(AgentLeavingTest, AsksForATurnWhenTheLastHolderHasReleased) {
+  Hold();
+  custodian_.Step(now_, LeaveBegun());
+  Name(kOwn, kRelease, 7);
+  ASSERT_TRUE(custodian_.leaves.empty());
+  custodian_.Step(now_, AnswerRequest{submitted().back().request,
+                                      {.outcome = Outcome::kOk}});
+  EXPECT_EQ(custodian_.NextDeadline().fast, now_.fast);
+  Pass();
+  Pass();
+  EXPECT_EQ(custodian_.leaves.size(), 1);
+  EXPECT_GT(custodian_.NextDeadline().fast, now_.fast);
+}
+
+TEST_F(AgentLeavingTest, OneRequestSatisfiesAllOrders) {
+  custodian_.Step(now_, LeaveBegun{.how = {.comes_back = true}});
+  custodian_.Step(now_, LeaveBegun());
+  Pass();
+  ASSERT_EQ(custodian_.leaves.size(), 1);
+  EXPECT_FALSE(custodian_.leaves[0].comes_back);
+  EXPECT_FALSE(custodian_.leaves[0].is_forced);
+  custodian_.Step(now_, LeaveBegun{.how = {.is_forced = true}});
+  ASSERT_EQ(custodian_.leaves.size(), 2);
+  EXPECT_TRUE(custodian_.leaves[1].is_forced);
+}
+
+TEST_F(AgentLeavingTest, AShutdownGoesOnAfterALeaveIsRefused) {
+  custodian_.Step(now_, LeaveBegun());
+  custodian_.Step(now_, LeaveBegun{.how = {.comes_back = true}});
+  Pass();
+  custodian_.Step(now_, LeaveRefused());
+  ASSERT_EQ(custodian_.leaves.size(), 2);
+  EXPECT_TRUE(custodian_.leaves[1].comes_back);
+  EXPECT_EQ(OutcomeOf(Ask(kOwn, "key")), Outcome::kLeaving);
 }
 
 }  // namespace

@@ -21,6 +21,7 @@ struct DrivenCustodian : Custodian {
           Overloaded{
               [&](RequestSubmitted& a) { submissions.push_back(std::move(a)); },
               [&](RequestWithdrawn a) { withdrawals.push_back(a.request); },
+              [&](LeaveRequested a) { leaves.push_back(a); },
               [&](SendReply& a) { replies.push_back(std::move(a)); },
               [&](ForgetClient a) { forgotten.push_back(a.connection); },
               [&](TellEmbedder& a) {
@@ -31,8 +32,15 @@ struct DrivenCustodian : Custodian {
     }
   }
 
+  // Ends the turn. Whether the node has been told to leave by then.
+  bool AsksToLeave(const Now& now) {
+    Step(now, TurnEnded());
+    return !leaves.empty();
+  }
+
   std::vector<RequestSubmitted> submissions;
   std::vector<RequestId> withdrawals;
+  std::vector<LeaveRequested> leaves;
   std::vector<SendReply> replies;
   std::vector<ConnectionId> forgotten;
   std::vector<EmbedderEvent> for_embedder;

@@ -201,9 +201,9 @@ TEST_F(EmbedderTest, ALeaveWaitsForTheValidityThatWasRead) {
     custodian_.Step(now_, LeaveBegun());
     Pass(LeaseOptions().leave_timeout);
     EXPECT_EQ(notices_.at(0).reason, LossReason::kLeft);
-    EXPECT_FALSE(custodian_.MayLeave(now_));
+    EXPECT_FALSE(custodian_.AsksToLeave(now_));
     was_read ? PassToDeadline() : custodian_.Step(now_, ValidityUnread{token_});
-    EXPECT_TRUE(custodian_.MayLeave(now_));
+    EXPECT_TRUE(custodian_.AsksToLeave(now_));
   }
 }
 
@@ -213,7 +213,7 @@ TEST_F(EmbedderTest, AProcessThatEndsWaitsOnlyForLocksThatWereRevoked) {
     Hold();
     if (is_revoked) Notify(Belief::kSuspect, LossReason::kRevoked);
     custodian_.Step(now_, LeaveBegun{{.ends_embedder = true}});
-    EXPECT_EQ(custodian_.MayLeave(now_), !is_revoked);
+    EXPECT_EQ(custodian_.AsksToLeave(now_), !is_revoked);
   }
 }
 

@@ -234,7 +234,7 @@ TEST_F(LapsedGrantsTest, ALeaveWaitsForALockThatIsReclaimedMeanwhile) {
   Locate(self);
   custodian_.Step(now_, LeaveBegun());
   Move();
-  EXPECT_FALSE(custodian_.MayLeave(now_));
+  EXPECT_FALSE(custodian_.AsksToLeave(now_));
 }
 
 TEST_F(LapsedGrantsTest, AReclaimedLockEndsAtOnceWithItsNextHolder) {

@@ -1,6 +1,5 @@
 #include "io/service/shutdown_sequence.h"
 
-#include <variant>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -12,7 +11,7 @@ namespace {
 class ShutdownSequenceTest : public testing::Test {
  protected:
   bool Begin(bool comes_back) {
-    return shutdown_.Begin(
+    return shutdown_.Add(
         [this](Answer&& answer) { outcomes_.push_back(answer.outcome); },
         {.comes_back = comes_back});
   }
@@ -22,21 +21,10 @@ class ShutdownSequenceTest : public testing::Test {
   std::vector<Outcome> outcomes_;
 };
 
-TEST_F(ShutdownSequenceTest, TheEngineIsToldOnceNoHolderIsAwaited) {
-  ASSERT_TRUE(Begin(/*comes_back=*/false));
-  EXPECT_TRUE(shutdown_.awaits_holders());
-  EXPECT_TRUE(driver_.events.empty());
-  shutdown_.Proceed();
-  EXPECT_EQ(driver_.events.size(), 1u);
-}
-
 TEST_F(ShutdownSequenceTest, ALeaveDuringARestartIsFinalAndBothAreAnswered) {
   ASSERT_TRUE(Begin(/*comes_back=*/true));
-  shutdown_.Proceed();
-  EXPECT_FALSE(Begin(/*comes_back=*/false));
-  ASSERT_EQ(driver_.events.size(), 2u);
-  EXPECT_TRUE(std::get<LeaveRequested>(driver_.events[0]).comes_back);
-  EXPECT_FALSE(std::get<LeaveRequested>(driver_.events[1]).comes_back);
+  ASSERT_TRUE(Begin(/*comes_back=*/false));
+  shutdown_.OnRequested({.comes_back = false});
   shutdown_.OnLeft();
   EXPECT_EQ(outcomes_, std::vector(2, Outcome::kOk));
 }
@@ -50,11 +38,9 @@ TEST_F(ShutdownSequenceTest, ALeaveAfterARestartHasEndedIsRefused) {
 
 TEST_F(ShutdownSequenceTest, AShutdownGoesOnWhenALeaveIsRefused) {
   ASSERT_TRUE(Begin(/*comes_back=*/false));
-  shutdown_.Proceed();
   Begin(/*comes_back=*/true);
   EXPECT_EQ(shutdown_.OnRefused().size(), 1u);
   EXPECT_TRUE(shutdown_.has_begun());
-  EXPECT_TRUE(std::get<LeaveRequested>(driver_.events.back()).comes_back);
 }
 
 // The engine has stopped by then, and only waits for its last save.
@@ -62,8 +48,8 @@ TEST_F(ShutdownSequenceTest, ALeaveThatCameTooLateToEndTheVoteIsRefused) {
   driver_.node.keeps_log = true;
   driver_.members = {{.role = MemberRole::kVoter}};
   Begin(/*comes_back=*/true);
-  shutdown_.Proceed();
   Begin(/*comes_back=*/false);
+  shutdown_.OnRequested({.comes_back = false});
   shutdown_.OnLeft();
   Begin(/*comes_back=*/false);
   EXPECT_EQ(outcomes_,
