@@ -3,6 +3,7 @@
 
 // The output of Custodian::Step(): what its driver is to do, in order.
 
+#include <cstdint>
 #include <string>
 #include <variant>
 #include <vector>
@@ -18,6 +19,20 @@ namespace cachalot {
 struct SendReply {
   ConnectionId connection;
   AgentReply reply;
+};
+
+// The driver adds what it knows of the member, and sends it as a reply.
+struct SendGreeting {
+  ConnectionId connection;
+  uint64_t id = 0;
+  std::string caller;  // as in Greeting, for these two
+  std::vector<std::string> scopes;
+};
+
+// An admitted request that the driver answers, such as one for the status.
+struct PassToDriver {
+  ConnectionId connection;
+  ClientRequest request;
 };
 
 // The death of the program on this closed connection no longer matters.
@@ -48,10 +63,16 @@ struct LogChange {
   std::string text;
 };
 
+struct LogDenial {
+  ConnectionId connection;
+  std::string text;
+};
+
 // The first three are events for the node.
 using AgentAction =
     std::variant<RequestSubmitted, RequestWithdrawn, LeaveRequested, SendReply,
-                 ForgetClient, TellEmbedder, LogChange>;
+                 SendGreeting, PassToDriver, ForgetClient, TellEmbedder,
+                 LogChange, LogDenial>;
 using AgentActions = std::vector<AgentAction>;
 
 }  // namespace cachalot

@@ -12,8 +12,10 @@ AgentCore::AgentCore(const CustodianOptions& given)
       grants(given.lease),
       calls(given.limits, given.lease.request_timeout),
       shares(given.limits) {
-  clients.Add(kEmbedder, {.caller = kEmbedder.value(), .is_embedder = true},
-              given.embedder);
+  clients
+      .Add(kEmbedder, {.caller = kEmbedder.value(), .is_embedder = true},
+           given.embedder)
+      .is_unrestricted = true;
 }
 
 // --- Calls -------------------------------------------------------------------

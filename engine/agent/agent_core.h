@@ -3,7 +3,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
+#include "absl/strings/string_view.h"
+#include "engine/agent/access.h"
 #include "engine/agent/agent_outbox.h"
 #include "engine/agent/call_table.h"
 #include "engine/agent/client_table.h"
@@ -12,8 +15,19 @@
 #include "engine/agent/notice_board.h"
 #include "engine/agent/shares.h"
 #include "engine/base/shared_bytes.h"
+#include "engine/base/unrecorded.h"
 
 namespace cachalot {
+
+// Pure functions that need libraries which the engine does not have.
+struct DriverFunctions {
+  // Never zero. Nobody can choose another name and secret with the same result.
+  // Required if the agent has other clients than the embedder.
+  uint64_t (*digest)(absl::string_view name, uint64_t secret) = nullptr;
+  // Says which rule the client `name` lacks. May be null.
+  std::string (*explain_denial)(absl::string_view name,
+                                const Need& need) = nullptr;
+};
 
 struct CustodianOptions {
   LeaseOptions lease;  // the node's
@@ -22,6 +36,7 @@ struct CustodianOptions {
   // key.
   uint64_t salt = 0;
   SharedBytes embedder;  // its AcquireRequest::client
+  Unrecorded<DriverFunctions> functions;
 };
 
 // The tables that all parts of a Custodian share, and the changes that concern

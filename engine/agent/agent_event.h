@@ -3,9 +3,12 @@
 
 // The input of Custodian::Step(): what clients, the embedder and the node do.
 
+#include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
+#include "engine/agent/access.h"
 #include "engine/agent/client_request.h"
 #include "engine/agent/grant_terms.h"
 #include "engine/base/in_place.h"
@@ -21,6 +24,8 @@ struct ClientConnected {
   ConnectionId connection;
   ClientIdentity identity;
   SharedBytes description;  // AcquireRequest::client
+  // For the access rules. The first is the name of its holders. Not empty.
+  std::vector<std::string> names;
 };
 
 // The driver will report the death of this connection's program.
@@ -33,17 +38,15 @@ struct ProxyDetected {
   ConnectionId connection;
 };
 
-// The driver has applied the access rules.
-// REQUIRES: the connection is open, and !request.is_for_driver().
+// REQUIRES: the connection is open.
 struct RequestReceived {
   ConnectionId connection;
   ClientRequest request;
-};
-
-// The driver answers a request of this client itself.
-struct ClientHeard {
-  ConnectionId connection;
-  bool greets = false;  // see ClientConnection::greets
+  // The client can send more requests while this one waits.
+  bool is_concurrent = true;
+  // The client has closed the connection since. It matters only for a PassLock.
+  bool has_hung_up = false;
+  bool is_sealed = false;  // see Custodian::Seal()
 };
 
 struct ClientDisconnected {
@@ -56,7 +59,8 @@ struct ClientDied {
 };
 
 struct AccessChanged {
-  bool trusts_local_users = true;
+  std::vector<AccessRule> rules;    // what none of them allows is denied
+  bool trusts_local_users = false;  // see Claimant::is_trusted
 };
 
 // --- The embedder ------------------------------------------------------------
@@ -96,9 +100,9 @@ inline bool MayBeRefused(const LeaveRequested& how) {
 // actions of the node.
 using AgentEvent =
     std::variant<TurnEnded, ClientConnected, LifelineReceived, ProxyDetected,
-                 RequestReceived, ClientHeard, ClientDisconnected, ClientDied,
-                 AccessChanged, ProgressReported, ValidityUnread, LeaveBegun,
-                 AnswerRequest, NotifyHolder, AnnounceSession, LeaveRefused>;
+                 RequestReceived, ClientDisconnected, ClientDied, AccessChanged,
+                 ProgressReported, ValidityUnread, LeaveBegun, AnswerRequest,
+                 NotifyHolder, AnnounceSession, LeaveRefused>;
 
 // A RequestReceived, with one move of the request instead of two.
 inline AgentEvent MakeRequestEvent(ConnectionId connection,

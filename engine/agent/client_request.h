@@ -93,7 +93,7 @@ struct LeaseRequest {
   std::string key;
   FencingToken token;
   absl::Duration ttl;
-  std::string denial;  // set by the agent's driver: why it is not allowed
+  std::string denial;  // set by the ClientGate: why it is not allowed
 };
 
 // A Renew of each lease, or a Check of those without a ttl.
@@ -167,7 +167,7 @@ struct ClientRequest {
   // If not zero, it proves that two requests are from the same client. Tokens
   // and owners cannot do that, because every list shows them.
   uint64_t secret = 0;
-  // Portable::holder. The agent's driver sets it exactly if `is_portable`.
+  // Portable::holder. The ClientGate sets it exactly if `is_portable`.
   uint64_t holder = 0;
   RequestBody what;
   // The lock outlives its agent, and may have been acquired at another.

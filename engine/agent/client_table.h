@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <string>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "engine/agent/shares.h"
 #include "engine/base/chunked_map.h"
 #include "engine/base/shared_bytes.h"
+#include "engine/base/unrecorded.h"
 
 namespace cachalot {
 
@@ -22,7 +24,9 @@ namespace cachalot {
 struct ClientConnection {
   ConnectionId id;
   ClientIdentity identity;
-  SharedBytes description;  // AcquireRequest::client
+  SharedBytes description;         // AcquireRequest::client
+  std::vector<std::string> names;  // ClientConnected::names
+  bool is_unrestricted = false;    // the access rules allow it everything
   bool is_open = true;
   bool has_lifeline = false;  // the driver reports the program's death
   // The process at its other end is the program, so the kernel closes it when
@@ -49,6 +53,16 @@ struct ClientConnection {
   SlowInstant sweep_at = SlowInstant::Never();
   SlowInstant next_sweep_at;  // when what this sweep has left is due
 
+  // A digest takes longer than the rest of a request, and a client rarely
+  // changes its secret.
+  struct Digests {
+    std::string name;
+    uint64_t secret = 0;
+    uint64_t holder = 0;  // zero: none yet
+    uint64_t concealed = 0;
+  };
+  Unrecorded<Digests> last_digests;
+
   // It waits for a lock, or is bound to one.
   bool is_in_use() const {
     return !waits.empty() || !background.empty() || !bound.empty();
@@ -57,7 +71,8 @@ struct ClientConnection {
   bool is_alive() const { return !is_dead && (is_open || has_lifeline); }
 };
 
-// The connections of an agent's clients.
+// The connections of an agent's clients. Between steps, a connection's
+// descriptors count against its caller's share exactly while it is in use.
 class ClientTable {
  public:
   ClientConnection& Add(ConnectionId id, const ClientIdentity& identity,

@@ -32,9 +32,7 @@ AgentActions Custodian::Step(const Now& now, AgentEvent&& event,
 // --- Clients -----------------------------------------------------------------
 
 void Custodian::On(ClientConnected& event) {
-  core_.clients
-      .Add(event.connection, event.identity, std::move(event.description))
-      .heard_at = core_.now.fast;
+  gate_.OnConnected(core_, std::move(event));
 }
 
 void Custodian::On(LifelineReceived event) {
@@ -45,34 +43,34 @@ void Custodian::On(ProxyDetected event) {
   core_.clients.Find(event.connection)->is_direct = false;
 }
 
-void Custodian::On(ClientHeard event) {
-  ClientConnection& client = *core_.clients.Find(event.connection);
-  client.heard_at = core_.now.fast;
-  client.greets |= event.greets;
+void Custodian::On(AccessChanged& event) {
+  gate_.OnAccessChanged(core_, std::move(event));
 }
 
-void Custodian::On(AccessChanged event) {
-  trusts_local_users_ = event.trusts_local_users;
+void Custodian::Seal(AgentEvent& event) {
+  if (auto* const received = std::get_if<RequestReceived>(&event))
+    ClientGate::Seal(core_, FindSender(*received), *received);
+}
+
+ClientConnection& Custodian::FindSender(const RequestReceived& event) {
+  ClientConnection* const client = core_.clients.Find(event.connection);
+  CHECK(client != nullptr && client->is_open)
+      << "connection " << event.connection;
+  return *client;
 }
 
 void Custodian::On(RequestReceived& event) {
-  const ConnectionId id = event.connection;
+  ClientConnection& client = FindSender(event);
+  ClientGate::Seal(core_, client, event);
+  if (!gate_.Admit(core_, client, event)) return;
   ClientRequest& request = event.request;
-  ClientConnection* const client = core_.clients.Find(id);
-  CHECK(client != nullptr && client->is_open) << "connection " << id;
-  client->heard_at = core_.now.fast;
   waits_.OnHeard(core_.now.fast, request.holder);
   Serve({.core = core_,
-         .client = *client,
-         .to = {id, request.id},
-         .claimant = {.client = client->identity,
-                      .secret = request.secret,
-                      .holder = request.holder,
-                      .is_trusted =
-                          id == kEmbedder || (trusts_local_users_ &&
-                                              !client->identity.is_remote())}},
+         .client = client,
+         .to = {client.id, request.id},
+         .claimant = gate_.Identify(client, request)},
         std::move(request.what));
-  core_.Settle(*client);
+  core_.Settle(client);
 }
 
 void Custodian::Serve(const RequestingClient& requester, RequestBody&& body) {
@@ -93,7 +91,7 @@ void Custodian::Serve(const RequestingClient& requester, RequestBody&& body) {
           [&](ClusterRequest& what) {
             requester.Ask(ClusterCall(), std::move(what.body));
           },
-          [](DriverRequest&) { CHECK(false) << "the driver answers this"; },
+          [](DriverRequest&) { CHECK(false) << "the gate has passed it on"; },
           [&](auto& what) {
             HolderRequests(requester, keeper_).Serve(std::move(what));
           }},

@@ -9,6 +9,7 @@
 #include "engine/agent/agent_action.h"
 #include "engine/agent/agent_core.h"
 #include "engine/agent/agent_event.h"
+#include "engine/agent/client_gate.h"
 #include "engine/agent/grant_keeper.h"
 #include "engine/agent/requesting_client.h"
 #include "engine/agent/stake.h"
@@ -36,6 +37,10 @@ class Custodian {
   // of an earlier step as `spare`, whose memory is then used again.
   [[nodiscard]] AgentActions Step(const Now& now, AgentEvent&& event,
                                   AgentActions spare = {});
+  // Replaces the secrets in `event` by digests, as Step() does first. A
+  // recorder calls it before it writes the event, so that no record has a
+  // secret.
+  void Seal(AgentEvent& event);
   // When TurnEnded is due, if no other event comes first.
   Deadline NextDeadline() const;
 
@@ -87,10 +92,9 @@ class Custodian {
   void On(LifelineReceived event);
   void On(ProxyDetected event);
   void On(RequestReceived& event);
-  void On(ClientHeard event);
   void On(ClientDisconnected event);
   void On(ClientDied event);
-  void On(AccessChanged event);
+  void On(AccessChanged& event);
   void On(ProgressReported event);
   void On(ValidityUnread event);
   void On(const LeaveBegun& event);
@@ -99,6 +103,7 @@ class Custodian {
   void On(const AnnounceSession& event);
   void On(const LeaveRefused& event);
 
+  ClientConnection& FindSender(const RequestReceived& event);
   void Serve(const RequestingClient& requester, RequestBody&& body);
   void TakeAnswer(RequestId request, Answer&& answer);
   // Passes the answer to the part that has begun the call.
@@ -106,9 +111,9 @@ class Custodian {
   void AnswerLate(RequestId request);
 
   AgentCore core_;
+  ClientGate gate_;
   GrantKeeper keeper_;
   Waits waits_;
-  bool trusts_local_users_ = true;
   Now last_turn_;  // of the last TurnEnded
 };
 

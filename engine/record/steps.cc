@@ -100,7 +100,10 @@ uint64_t HashAgentActions(const AgentActions& actions) {
     } else if (const auto* const send = std::get_if<SendReply>(&action)) {
       const AgentReply& reply = send->reply;
       write(std::tie(send->connection, reply.id, reply.answer.outcome,
-                     reply.belief, reply.leases));
+                     reply.belief));
+      // Not the texts: a replay has no DriverFunctions::explain_denial.
+      for (const LeaseReport& lease : reply.leases)
+        write(std::tie(lease.token, lease.outcome, lease.belief, lease.loss));
     }
   }
   return sink.Folded();

@@ -17,6 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/chunked_map.h"
+#include "engine/base/unrecorded.h"
 #include "engine/locks/key_index.h"
 #include "engine/record/fields.h"
 #include "engine/storage/bytes.h"
@@ -74,6 +75,8 @@ class ValueWriter {
   explicit ValueWriter(Sink& sink) : sink_(sink) {}
 
   void operator()(Observer*) {}
+  template <typename Value>
+  void operator()(const Unrecorded<Value>& /*field*/) {}
   void operator()(const Outbox&) {}    // empty between steps
   void operator()(const KeyIndex&) {}  // a copy of the table builds its own
   void operator()(const absl::Cord& value) { sink_.Sized(value); }
@@ -153,6 +156,8 @@ class ValueReader {
       : bytes_(bytes), observer_(observer), is_packed_(is_packed) {}
 
   void operator()(Observer*& value) { value = observer_; }
+  template <typename Value>
+  void operator()(Unrecorded<Value>& /*field*/) {}
   void operator()(Outbox&) {}
   void operator()(KeyIndex&) {}
   void operator()(bool& value) { value = bytes_.Number(1) != 0; }

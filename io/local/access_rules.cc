@@ -252,35 +252,25 @@ std::vector<std::string> AccessRules::Warnings() const {
   return warnings;
 }
 
-std::vector<std::string> AccessRules::ListScopes(const Caller& caller) const {
-  std::vector<std::string> scopes;
-  for (const Rule& rule : rules_) {
-    if (rule.keys.is_prefix && rule.keys.text.size() <= kScopeBytesMax &&
-        scopes.size() < kScopesMax &&
-        rule.Allows(caller.names, {Right::kAcquire, rule.keys})) {
-      scopes.push_back(rule.keys.text);
-    }
-  }
-  // A client takes the first that fits, so the widest comes first.
-  std::sort(scopes.begin(), scopes.end());
-  return scopes;
-}
-
 absl::StatusOr<int> AccessRules::Check(const Caller& caller,
                                        const Need& need) const {
   for (const Rule& rule : rules_) {
     if (rule.Allows(caller.names, need)) return rule.line;
   }
+  return absl::PermissionDeniedError(ExplainDenial(caller.name(), need));
+}
+
+std::string AccessRules::ExplainDenial(absl::string_view name,
+                                       const Need& need) {
   // An escaped key may be longer than the text of a reply.
   constexpr size_t kShownMax = 256;
   const KeyPattern shown = {
       need.keys.text.substr(0, kShownMax),
       need.keys.is_prefix || need.keys.text.size() > kShownMax};
-  return absl::PermissionDeniedError(absl::StrCat(
+  return absl::StrCat(
       "access denied: the agent's --access-file has no rule such as \"",
-      ToString(KeyPattern{caller.name()}), " ",
-      kRightNames[static_cast<size_t>(need.right)], " ", ToString(shown),
-      "\""));
+      ToString(KeyPattern{std::string(name)}), " ",
+      kRightNames[static_cast<size_t>(need.right)], " ", ToString(shown), "\"");
 }
 
 }  // namespace cachalot

@@ -72,8 +72,12 @@ class AccessRules {
   // The line of the first rule that allows it.
   // Errors: PermissionDenied, with the rule that is missing.
   absl::StatusOr<int> Check(const Caller& caller, const Need& need) const;
-  // Greeting::scopes.
-  std::vector<std::string> ListScopes(const Caller& caller) const;
+  // DriverFunctions::explain_denial.
+  static std::string ExplainDenial(absl::string_view name, const Need& need);
+  // For AccessChanged.
+  std::vector<AccessRule> List() const {
+    return {rules_.begin(), rules_.end()};
+  }
 
  private:
   struct Rule : AccessRule {

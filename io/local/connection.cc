@@ -14,6 +14,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/checksum.h"
+#include "engine/base/in_place.h"
 #include "engine/base/overloaded.h"
 #include "engine/types/limits.h"
 #include "engine/types/request.h"
@@ -198,69 +199,29 @@ void LocalServer::Connection::Admit(LocalRequest&& request) {
   // Not kRefused, which a script takes for "another has the lock".
   if (!request.refusal.empty())
     return Refuse(request.id, Outcome::kInvalid, std::move(request.refusal));
-  Carry(ToClientRequest(std::move(request)));
+  AgentEvent event(
+      std::in_place_type<RequestReceived>, InPlace([&] {
+        return RequestReceived{id_, ToClientRequest(std::move(request))};
+      }));
+  auto& received = std::get<RequestReceived>(event);
+  received.is_concurrent =
+      translator_ == nullptr || translator_->is_concurrent();
+  // It takes a system call, and matters only for this request.
+  received.has_hung_up =
+      received.request.is<PassLock>() && HasHungUp(socket_.get(), is_remote());
+  server_->driver_.Step(std::move(event));
 }
 
 void LocalServer::Connection::Refuse(uint64_t id, Outcome outcome,
-                                     std::string text, bool is_denied) {
+                                     std::string text) {
   Reply(AgentReply{.id = id,
-                   .answer = {.outcome = outcome, .text = std::move(text)},
-                   .is_denied = is_denied});
+                   .answer = {.outcome = outcome, .text = std::move(text)}});
 }
 
-void LocalServer::Connection::Carry(ClientRequest&& request) {
-  std::string denial = server_->Screen(caller_, from_, request);
-  if (!denial.empty()) {
-    return Refuse(request.id, Outcome::kInvalid, std::move(denial),
-                  /*is_denied=*/true);
-  }
-  // As after a stall of this agent. Nobody may know the new secret any more.
-  if (request.is<PassLock>() && HasHungUp(socket_.get(), is_remote())) {
-    return Refuse(request.id, Outcome::kUnavailable,
-                  "the secret was not replaced, because the client "
-                  "has closed its connection");
-  }
-  if (!request.is_for_driver()) {
-    Digest(request);
-    return server_->driver_.Step(MakeRequestEvent(id_, std::move(request)));
-  }
-  const bool is_concurrent =
-      translator_ == nullptr || translator_->is_concurrent();
-  server_->driver_.Step(ClientHeard{id_, request.is_greeting && is_concurrent});
-  if (request.is_greeting) {
-    AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
-    (reply.greeting.Make() = server_->greeting()).caller = caller_.name();
-    reply.greeting->scopes = server_->rules().ListScopes(caller_);
-    return Reply(std::move(reply));
-  }
+void LocalServer::Connection::Defer(ClientRequest&& request) {
   if (deferred_.empty()) server_->deferring_.push_back(shared_from_this());
   deferred_.push_back(std::move(request));
   ++own_calls_;
-}
-
-// The secret is the proof that the caller had the other name.
-std::string LocalServer::Connection::NameOf(
-    const ClientRequest& request) const {
-  const bool is_renamed = request.secret != 0 && !request.first_caller.empty();
-  return is_renamed ? request.first_caller : caller_.name();
-}
-
-void LocalServer::Connection::Digest(ClientRequest& request) {
-  const auto digest = [](uint64_t secret) {
-    return secret == 0 ? 0 : Caller::HolderId("", secret);
-  };
-  if (holder_.id == 0 || holder_.secret != request.secret ||
-      holder_.first_caller != request.first_caller) {
-    holder_ = {request.secret, request.first_caller,
-               Caller::HolderId(NameOf(request), request.secret),
-               digest(request.secret)};
-  }
-  if (auto* const pass = request.as<PassLock>()) {
-    pass->terms.holder = Caller::HolderId(NameOf(request), pass->terms.secret);
-    pass->terms.secret = digest(pass->terms.secret);
-  }
-  request.holder = request.is_portable ? holder_.id : 0;
-  request.secret = holder_.digest;
 }
 
 bool LocalServer::Connection::ServeDeferred() {

@@ -22,8 +22,8 @@
 
 namespace cachalot {
 
-// The bytes of one program: reads its requests, hands them to the Custodian or
-// answers them, and writes the replies.
+// The bytes of one program: reads its requests, hands them to the Custodian,
+// answers those that it passes back, and writes the replies.
 class LocalServer::Connection
     : public EventLoop::Handler,
       public std::enable_shared_from_this<LocalServer::Connection> {
@@ -66,6 +66,8 @@ class LocalServer::Connection
   void Close(bool by_peer = false);
   void RefuseIfSlow(FastInstant now);
   void OnReady(uint32_t events) override;
+  // Takes a request that the Custodian does not serve.
+  void Defer(ClientRequest&& request);
   // Answers one deferred request. True if there are more.
   bool ServeDeferred();
   void Reply(AgentReply&& reply);
@@ -87,15 +89,8 @@ class LocalServer::Connection
   // Takes a request from a codec and counts it. Refuses it if the connection
   // has too many, or if the codec has found it invalid.
   void Admit(LocalRequest&& request);
-  void Carry(ClientRequest&& request);
-  // What the Custodian does not serve.
   void Administer(ClientRequest&& request);
-  std::string NameOf(const ClientRequest& request) const;
-  // Sets its holder, and replaces its secrets by digests, so that no record has
-  // them.
-  void Digest(ClientRequest& request);
-  void Refuse(uint64_t id, Outcome outcome, std::string text,
-              bool is_denied = false);
+  void Refuse(uint64_t id, Outcome outcome, std::string text);
   void Reply(LocalReply&& reply);
   // An answer to the request `id`, to be passed on.
   LockService::AnswerCallback PassOn(uint64_t id);
@@ -121,13 +116,6 @@ class LocalServer::Connection
   bool knows_protocol_ = false;
   std::unique_ptr<Translator> translator_;  // null: the local protocol
 
-  // The digests of the last request, and what they were made of.
-  struct Holder {
-    uint64_t secret = 0;
-    std::string first_caller;
-    uint64_t id = 0;
-    uint64_t digest = 0;
-  } holder_;
   size_t in_flight_ = 0;
   size_t own_calls_ = 0;  // of these, for Administer()
   // Nothing more is read while there are any.

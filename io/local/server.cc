@@ -72,9 +72,10 @@ LocalServer::LocalServer(LocalServerOptions options, FileDescriptor listener,
       driver_(service->custodian_driver()),
       buffer_(kReadBytesMax) {
   const size_t remote_spare = std::min(remote_max_ / 8 + 1, remote_max_ - 1);
-  driver_.Serve(this, connections_max_,
+  driver_.Serve(this, {Caller::HolderId, AccessRules::ExplainDenial},
+                connections_max_,
                 options_.remote.IsNone() ? 0 : remote_max_ - remote_spare);
-  driver_.Step(AccessChanged{options_.rules == nullptr});
+  AnnounceRules();
 }
 
 LocalServer::~LocalServer() {
@@ -128,7 +129,8 @@ bool LocalServer::Add(const std::shared_ptr<Connection>& connection) {
   connections_[connection->id()] = connection;
   driver_.ReadClock();
   driver_.Step(ClientConnected{connection->id(), connection->Identify(),
-                               connection->caller().description});
+                               connection->caller().description,
+                               connection->caller().names});
   if (connection->is_remote()) ++remote_count_;
   return true;
 }
@@ -231,6 +233,24 @@ void LocalServer::Send(ConnectionId connection, AgentReply&& reply) {
   if (found != connections_.end()) found->second->Reply(std::move(reply));
 }
 
+void LocalServer::Greet(SendGreeting&& send) {
+  AgentReply reply = {.id = send.id, .answer = {.outcome = Outcome::kOk}};
+  (reply.greeting.Make() = greeting()).caller = std::move(send.caller);
+  reply.greeting->scopes = std::move(send.scopes);
+  Send(send.connection, std::move(reply));
+}
+
+void LocalServer::Administer(PassToDriver&& passed) {
+  connections_.at(passed.connection)->Defer(std::move(passed.request));
+}
+
+void LocalServer::NoteDenial(const LogDenial& denial) {
+  ++denied_;
+  denials_.WriteOncePerHost(driver_.now().fast, LogEvent::kAccessDenied,
+                            connections_.at(denial.connection)->from(),
+                            [&] { return WithReason("", denial.text); });
+}
+
 void LocalServer::Forget(ConnectionId connection) {
   death_watches_.erase(connection);
 }
@@ -273,19 +293,9 @@ void LocalServer::Remove(Connection& connection, bool by_peer) {
   Watch(EPOLLIN);
 }
 
-std::string LocalServer::Screen(const Caller& caller, const Address& from,
-                                ClientRequest& request) {
-  if (options_.rules == nullptr && remote_ == nullptr) return "";
-  return FindDenial(request, [&](const Need& need) -> std::string {
-    const absl::Status status = rules().Check(caller, need).status();
-    if (status.ok()) return "";
-    // The client then renews each lock alone, and that renewal is judged.
-    if (IsAnchor(request.key())) return std::string(status.message());
-    ++denied_;
-    denials_.WriteOncePerHost(driver_.now().fast, LogEvent::kAccessDenied, from,
-                              [&] { return WithReason("", status.message()); });
-    return std::string(status.message());
-  });
+void LocalServer::AnnounceRules() {
+  driver_.Step(AccessChanged{.rules = rules().List(),
+                             .trusts_local_users = options_.rules == nullptr});
 }
 
 // Many clients ask for it every second.

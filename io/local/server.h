@@ -52,8 +52,8 @@ struct LocalServerOptions {
 
 // Serves the programs on this machine: a Unix socket on which they send
 // ClientRequests and get LocalReplies. Programs on other machines do the same
-// over TLS (server_remote.cc). It knows who asks and what each may ask for; the
-// Custodian decides everything about their locks.
+// over TLS (server_remote.cc). It establishes who is connected; the Custodian
+// decides what each may ask for, and everything about their locks.
 //
 // Lives on the driver's thread. Bounded: connections, requests in flight and
 // replies that wait for each. Bytes that are no request end their connection.
@@ -74,7 +74,7 @@ class LocalServer : private EventLoop::Handler,
   // In place of those of the options, also for connections that are open.
   void UseRules(std::shared_ptr<const AccessRules> rules) {
     options_.rules = std::move(rules);
-    driver_.Step(AccessChanged{options_.rules == nullptr});
+    AnnounceRules();
   }
   void UseSecurity(std::shared_ptr<const StreamSecurity> security) {
     options_.security = std::move(security);
@@ -109,15 +109,16 @@ class LocalServer : private EventLoop::Handler,
   void ServeDeferred();
 
   void Send(ConnectionId connection, AgentReply&& reply) override;
+  void Greet(SendGreeting&& send) override;
+  void Administer(PassToDriver&& passed) override;
+  void NoteDenial(const LogDenial& denial) override;
   void Forget(ConnectionId connection) override;
   void OnTurnEnded(const Now& now) override;
   bool has_work() const override {
     return !unflushed_.empty() || !deferring_.empty();
   }
 
-  // FindDenial() by the rules in force; counts and logs the denials.
-  std::string Screen(const Caller& caller, const Address& from,
-                     ClientRequest& request);
+  void AnnounceRules();
   const AccessRules& rules() const {
     return options_.rules == nullptr ? default_rules_ : *options_.rules;
   }

@@ -356,6 +356,7 @@ void StepRecorder::Include(const Custodian* custodian) {
 
 AgentActions StepRecorder::Step(Custodian& custodian, const Now& now,
                                 AgentEvent&& event, AgentActions spare) {
+  custodian.Seal(event);
   AppendAgentEvent(now, event, writer_->BeginStep(nullptr, now));
   AgentActions actions =
       custodian.Step(now, std::move(event), std::move(spare));

@@ -38,9 +38,11 @@ CustodianDriver::CustodianDriver(const AgentLimits& limits,
   if (is_recorded_) engine->recorder()->Include(&custodian_);
 }
 
-void CustodianDriver::Serve(Clients* clients, size_t local_connections,
+void CustodianDriver::Serve(Clients* clients, const DriverFunctions& functions,
+                            size_t local_connections,
                             size_t remote_connections) {
   clients_ = clients;
+  options_.functions = {functions};
   options_.limits.local_connections = local_connections;
   options_.limits.remote_connections = remote_connections;
   custodian_ = Custodian(options_);
@@ -78,6 +80,13 @@ void CustodianDriver::CarryOut(AgentAction& action) {
           [this](SendReply& send) {
             clients_->Send(send.connection, std::move(send.reply));
           },
+          [this](SendGreeting& greeting) {
+            clients_->Greet(std::move(greeting));
+          },
+          [this](PassToDriver& passed) {
+            clients_->Administer(std::move(passed));
+          },
+          [this](LogDenial& denial) { clients_->NoteDenial(denial); },
           [this](ForgetClient forget) { clients_->Forget(forget.connection); },
           [this](TellEmbedder& tell) {
             undelivered_.push_back(std::move(tell.event));

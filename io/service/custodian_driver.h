@@ -31,8 +31,11 @@ class CustodianDriver {
   class Clients {
    public:
     virtual ~Clients() = default;
-    // Neither calls back.
+    // None of these five calls back.
     virtual void Send(ConnectionId connection, AgentReply&& reply) = 0;
+    virtual void Greet(SendGreeting&& greeting) = 0;
+    virtual void Administer(PassToDriver&& passed) = 0;
+    virtual void NoteDenial(const LogDenial& denial) = 0;
     virtual void Forget(ConnectionId connection) = 0;
     // Called when each turn has ended.
     virtual void OnTurnEnded(const Now& now) = 0;
@@ -45,8 +48,8 @@ class CustodianDriver {
                   EngineDriver* engine, Embedder* embedder);
 
   // Before the engine starts. `clients` is not owned, and outlives its turns.
-  void Serve(Clients* clients, size_t local_connections,
-             size_t remote_connections);
+  void Serve(Clients* clients, const DriverFunctions& functions,
+             size_t local_connections, size_t remote_connections);
 
   const Custodian& custodian() const { return custodian_; }
   // Custodian::Step() at now(): records it, and carries out its actions.

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <variant>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
 #include "engine/agent/access.h"
 #include "engine/base/check.h"
 #include "engine/base/checksum.h"
@@ -17,11 +20,25 @@ namespace {
 // in so many others.
 constexpr uint64_t kRecountEvery = 8;
 
-std::string DenyToRestricted(const Need& need) {
-  const AccessRule rule = {.who = {"restricted"},
-                           .rights = {Right::kAcquire, Right::kForce},
-                           .keys = {kUnrestrictedPrefix, true}};
-  return rule.Allows({rule.who.text}, need) ? "" : "access denied";
+// Stands in for SHA-256: no simulated client looks for a collision.
+uint64_t Digest(absl::string_view name, uint64_t secret) {
+  return Checksum(absl::StrCat(secret, " ", name)) | 1;
+}
+
+CustodianOptions WithDigest(CustodianOptions options) {
+  options.functions.value.digest = Digest;
+  return options;
+}
+
+AccessChanged MakeRules() {
+  using enum Right;
+  const KeyPattern all = {.is_prefix = true};
+  return {.rules = {{{kUserName}, {kAcquire, kForce, kAdminister}, all},
+                    {{kCertificateName}, {kAcquire, kForce, kAdminister}, all},
+                    {{kRestrictedName},
+                     {kAcquire, kForce},
+                     {kUnrestrictedPrefix, true}}},
+          .trusts_local_users = true};
 }
 
 }  // namespace
@@ -29,8 +46,10 @@ std::string DenyToRestricted(const Need& need) {
 Agent::Agent(HostId host, const CustodianOptions& options, Judge* judge)
     : host_(host),
       judge_(judge),
-      custodian_(options),
-      remote_max_(options.limits.remote_connections * 8 / 7 + 1) {}
+      custodian_(WithDigest(options)),
+      remote_max_(options.limits.remote_connections * 8 / 7 + 1) {
+  Step(Now(), MakeRules());
+}
 
 void Agent::Embed(const World& world, Chance chance) {
   embedder_.emplace(world, host_, chance, judge_, step_);
@@ -62,11 +81,15 @@ void Agent::Step(const Now& now, AgentEvent&& event) {
             },
             [this](LeaveRequested how) { leaves_.push_back(how); },
             [this](SendReply& send) { replies_.push_back(std::move(send)); },
+            [this](SendGreeting& send) {
+              greetings_.push_back(std::move(send));
+            },
+            [](PassToDriver&) { CHECK(false) << "no client asks the driver"; },
             [this](ForgetClient forget) { closed_.erase(forget.connection); },
             [this](TellEmbedder& tell) {
               undelivered_.push_back(std::move(tell.event));
             },
-            [](LogChange&) {}},
+            [](LogChange&) {}, [](LogDenial&) {}},
         action);
   }
 }
@@ -175,8 +198,14 @@ void Agent::RunTurn(World& world) {
   has_work_ = false;
   const Now now = world.Read(host_);
   const bool recounts = ++turns_ % kRecountEvery == 0 || !inbox_.empty();
-  for (Incoming& incoming : std::exchange(inbox_, {})) {
-    Handle(world, now, std::move(incoming));
+  std::vector<Incoming> inbox = std::exchange(inbox_, {});
+  for (size_t i = 0; i < inbox.size(); ++i) {
+    const bool has_hung_up = absl::c_any_of(
+        absl::MakeSpan(inbox).subspan(i), [&](const Incoming& later) {
+          return later.connection == inbox[i].connection &&
+                 std::holds_alternative<Closed>(later.what);
+        });
+    Handle(world, now, std::move(inbox[i]), has_hung_up);
   }
   if (embedder_.has_value() && embedder_->due() <= world.now()) {
     DeliverToEmbedder(world);
@@ -192,7 +221,8 @@ void Agent::RunTurn(World& world) {
   due_ = FindDue(world);
 }
 
-void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
+void Agent::Handle(const World& world, const Now& now, Incoming&& incoming,
+                   bool has_hung_up) {
   const ConnectionId id = incoming.connection;
   if (std::holds_alternative<Opened>(incoming.what))
     return Accept(now, incoming);
@@ -203,35 +233,11 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   if (client == nullptr || !client->is_open)
     return;  // this agent has closed it
   if (std::holds_alternative<Closed>(incoming.what)) return Close(now, id);
-  ClientRequest request =
-      ToClientRequest(std::get<LocalRequest>(std::move(incoming.what)));
-  if (request.is_greeting) {
-    Step(now, ClientHeard{id, /*greets=*/true});
-    AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
-    reply.greeting.Make() = Greet(world);
-    reply.greeting->scopes = {client->identity.principal == kRestrictedPrincipal
-                                  ? kUnrestrictedPrefix
-                                  : ""};
-    return replies_.push_back({id, std::move(reply)});
-  }
-  if (client->identity.principal == kRestrictedPrincipal) {
-    if (std::string denial = FindDenial(request, DenyToRestricted);
-        !denial.empty()) {
-      return replies_.push_back(
-          {id,
-           {.id = request.id,
-            .answer = {.outcome = Outcome::kInvalid, .text = std::move(denial)},
-            .is_denied = true}});
-    }
-  }
-  // The real driver takes a digest of the caller's name and the secret.
-  const uint64_t name = request.first_caller.empty()
-                            ? ~uint64_t{0}
-                            : Checksum(request.first_caller);
-  if (request.is_portable) request.holder = name ^ request.secret;
-  if (auto* const pass = request.as<PassLock>())
-    pass->terms.holder = name ^ pass->terms.secret;
-  Step(now, MakeRequestEvent(id, std::move(request)));
+  Step(now, RequestReceived{.connection = id,
+                            .request = ToClientRequest(std::get<LocalRequest>(
+                                std::move(incoming.what))),
+                            .has_hung_up = has_hung_up});
+  Greet(world);
 }
 
 void Agent::Accept(const Now& now, const Incoming& incoming) {
@@ -246,7 +252,7 @@ void Agent::Accept(const Now& now, const Incoming& incoming) {
     remote_.insert(id);
   }
   has_had_clients_ = true;
-  Step(now, ClientConnected{id, incoming.identity});
+  Step(now, ClientConnected{id, incoming.identity, {}, {incoming.name}});
   if (incoming.has_lifeline) Step(now, LifelineReceived{id});
   if (!incoming.is_direct) Step(now, ProxyDetected{id});
 }
@@ -258,15 +264,22 @@ void Agent::Close(const Now& now, ConnectionId id) {
   Step(now, ClientDisconnected{id});
 }
 
-Greeting Agent::Greet(const World& world) const {
+void Agent::Greet(const World& world) {
   const Node& node = *world.node(host_);
-  return {.version = kAgentProtocolVersion,
-          .member = node.id(),
-          .member_name = HostName(host_),
-          .cluster = node.identity().cluster,
-          .cluster_name = node.options().cluster,
-          .has_leader = standing_.has_leader,
-          .has_session = standing_.has_session && !is_leaving()};
+  for (SendGreeting& send : std::exchange(greetings_, {})) {
+    AgentReply reply = {.id = send.id, .answer = {.outcome = Outcome::kOk}};
+    reply.greeting.Make() = {
+        .version = kAgentProtocolVersion,
+        .member = node.id(),
+        .member_name = HostName(host_),
+        .cluster = node.identity().cluster,
+        .cluster_name = node.options().cluster,
+        .has_leader = standing_.has_leader,
+        .has_session = standing_.has_session && !is_leaving(),
+        .caller = std::move(send.caller),
+        .scopes = std::move(send.scopes)};
+    replies_.push_back({send.connection, std::move(reply)});
+  }
 }
 
 void Agent::Submit(World& world) {

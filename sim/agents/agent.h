@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -29,6 +30,7 @@ class Agent {
     Arrival what;
     // Of Opened.
     ClientIdentity identity;
+    std::string name;
     bool has_lifeline = false;
     bool is_direct = false;
   };
@@ -72,10 +74,11 @@ class Agent {
  private:
   // Keeps each action for the moment at which a real process carries it out.
   void Step(const Now& now, AgentEvent&& event);
-  void Handle(const World& world, const Now& now, Incoming&& incoming);
+  void Handle(const World& world, const Now& now, Incoming&& incoming,
+              bool has_hung_up);
   void Accept(const Now& now, const Incoming& incoming);
   void Close(const Now& now, ConnectionId id);
-  Greeting Greet(const World& world) const;
+  void Greet(const World& world);
   void Submit(World& world);
   void DeliverToEmbedder(const World& world);
   RealInstant FindDue(const World& world) const;
@@ -93,6 +96,7 @@ class Agent {
   std::vector<RequestId> withdrawals_;
   std::vector<LeaveRequested> leaves_;
   std::vector<SendReply> replies_;
+  std::vector<SendGreeting> greetings_;
   std::vector<EmbedderEvent> undelivered_;
   std::optional<EmbeddedProgram> embedder_;
   EmbeddedCaller caller_{host_, step_};

@@ -240,10 +240,12 @@ void Application::NoteSharedRenewals() {
 void Application::Handle(const World& world, Incoming&& incoming) {
   const FastInstant now = Read(world);
   if (std::holds_alternative<Opened>(incoming.what)) {
+    const bool is_local = incoming.host == options_.home;
     return holder_.OnConnected(
         now, incoming.link,
-        {.is_local = incoming.host == options_.home,
-         .addresses = options_.has_one_name ? options_.agents.size() : 1});
+        {.is_local = is_local,
+         .addresses = options_.has_one_name ? options_.agents.size() : 1,
+         .caller = is_local ? kUserName : kCertificateName});
   }
   if (std::holds_alternative<Closed>(incoming.what)) {
     return adapter_.OnDisconnected(now, incoming.link, "closed", holder_);

@@ -154,7 +154,9 @@ ConnectionId ClientWorld::Connect(const World& world, Connections::Ends ends,
   ends.application = last_application_ = last_application_.Next();
   identity.caller = last_application_.value();
   identity.process = identity.is_remote() ? 0 : identity.caller;
-  identities_.push_back(identity);
+  identities_.emplace_back(identity, identity.principal == kRestrictedPrincipal
+                                         ? kRestrictedName
+                                         : kUserName);
   const ConnectionId id = connections_.Open(world.now(), ends);
   bare_connections_[id] = std::move(on_reply);
   return id;
@@ -215,12 +217,13 @@ void ClientWorld::RunApplication(const World& world, ApplicationId id,
                           {id, open.link, host, is_direct,
                            is_direct && !options.uses_old_protocol}),
         open.agent};
-    // All run as one user, or with one certificate name.
-    identities_.push_back(
-        {.principal = 1,
-         .process = is_local ? id.value() : 0,
-         .machine = is_local ? 0 : id.value(),
-         .caller = options.caller != 0 ? options.caller : id.value()});
+    identities_.emplace_back(
+        ClientIdentity{
+            .principal = 1,
+            .process = is_local ? id.value() : 0,
+            .machine = is_local ? 0 : id.value(),
+            .caller = options.caller != 0 ? options.caller : id.value()},
+        is_local ? kUserName : kCertificateName);
     const auto count = absl::c_count_if(process.links, [&](const auto& other) {
       return other.second.second == open.agent;
     });
@@ -250,9 +253,9 @@ void ClientWorld::Accept(const World& world, ConnectionId id) {
     return connections_.NoteAgentStopped(world.now(), ends.host,
                                          /*is_noticed=*/true);
   }
+  const auto& [identity, name] = identities_[id.value() - 1];
   agents_.at(ends.host).Receive(
-      world, {id, Opened{}, identities_[id.value() - 1], ends.has_lifeline,
-              ends.is_direct});
+      world, {id, Opened{}, identity, name, ends.has_lifeline, ends.is_direct});
   Send(world, id, Side::kClient, Opened{});
 }
 

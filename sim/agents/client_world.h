@@ -121,7 +121,8 @@ class ClientWorld : public Workload, public Gateway {
   Connections connections_;
   std::map<HostId, Agent> agents_;
   std::map<ApplicationId, Process> processes_;
-  std::vector<ClientIdentity> identities_;  // by connection
+  // By connection, with the name for the access rules.
+  std::vector<std::pair<ClientIdentity, std::string>> identities_;
   std::map<ConnectionId, std::function<void(Replied&&)>> bare_connections_;
   RequestUses uses_;
   ApplicationId last_application_;

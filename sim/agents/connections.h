@@ -17,6 +17,12 @@
 
 namespace cachalot::sim {
 
+// A client's name for the access rules. All applications run as one user, and
+// have one certificate for the agents of other machines.
+inline constexpr char kUserName[] = "user:app";
+inline constexpr char kCertificateName[] = "cert:app";
+inline constexpr char kRestrictedName[] = "user:restricted";
+
 using ApplicationId = StrongId<struct ApplicationKind>;
 
 // What arrives at one end of a connection.

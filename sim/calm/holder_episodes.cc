@@ -193,7 +193,9 @@ void CloseASilentClient(Stage& stage) {
       stage.Expect(write, Outcome::kUnknown, absl::Seconds(1) + Stage::kPrompt),
       "no answer");
   stage.DemandCount("attempts to connect", tap.connections(), 3, 4);
-  ScriptedClient heir(stage, client.host, {client.application.value()});
+  ScriptedClient heir(
+      stage, client.host,
+      {.secret = client.application.value(), .first_caller = kCertificateName});
   for (const Taken& taken : {first, second})
     heir.Ask(About(LocalOperation::kRelease, taken.key, taken.token()));
 }

@@ -11,7 +11,10 @@ namespace cachalot::sim {
 
 ScriptedClient::ScriptedClient(Stage& stage, HostId host,
                                const Options& options)
-    : stage_(stage), host_(host), secret_(options.secret) {
+    : stage_(stage),
+      host_(host),
+      secret_(options.secret),
+      first_caller_(options.first_caller) {
   connection_ = stage.clients().Connect(
       stage.world(),
       {.host = host,
@@ -30,6 +33,7 @@ uint64_t ScriptedClient::Send(LocalRequest request) {
   const uint64_t id = request.id;
   if (secret_ != 0) {
     request.secret = secret_;
+    request.first_caller = first_caller_;
     request.is_portable = true;
   }
   stage_.clients().connections().Send(stage_.world().now(), connection_,

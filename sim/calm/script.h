@@ -19,6 +19,7 @@ class ScriptedClient {
     uint64_t secret = 0;   // if not zero, its requests are portable
     uint64_t machine = 0;  // if not zero, it connects with a certificate
     bool has_lifeline = false;
+    std::string first_caller;  // of the client whose secret it has
   };
 
   ScriptedClient(Stage& stage, HostId host, const Options& options);
@@ -56,6 +57,7 @@ class ScriptedClient {
   Stage& stage_;
   HostId host_;
   uint64_t secret_;
+  std::string first_caller_;
   ConnectionId connection_;
   uint64_t last_id_ = 0;
   std::map<uint64_t, AgentReply> replies_;

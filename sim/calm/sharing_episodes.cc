@@ -142,7 +142,8 @@ void DisturbASharedLease(Stage& stage) {
     stage.AwaitFree(anchor.key, 3 * Stage::kPrompt);
   } else {
     ScriptedClient(stage, stage.ListHosts().front(),
-                   {holder.caller.application.value()})
+                   {.secret = holder.caller.application.value(),
+                    .first_caller = kCertificateName})
         .Ask(About(LocalOperation::kRelease, anchor.key, anchor.token));
     stage.Wait(kSharedTtl * 3 / 2);
   }

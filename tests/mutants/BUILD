@@ -6,12 +6,15 @@ mutants(
     name = "mutants",
     caught_by = {
         SIMULATOR: {
+            "//engine/agent:client_gate.cc": [
+                "first_caller_is_ignored",
+                "silent_waiter_stays",
+            ],
             "//engine/agent:custodian.cc": [
                 "all_callers_share_alike",
                 "binding_ends_with_the_session",
                 "closed_connection_taken_for_death",
                 "death_waits_for_the_promise",
-                "silent_waiter_stays",
             ],
             "//engine/agent:custody.cc": [
                 "check_promises_too_much",

@@ -79,6 +79,7 @@ std::string DescribeAgentEvent(const AgentEvent& event) {
                                        " connects: ", what.description.view());
                  },
                  [](const RequestReceived& what) {
+                   if (what.request.is_greeting) return std::string();
                    return absl::StrCat(NameClient(what.connection), " asks #",
                                        ShortId(what.request.id), ": ",
                                        DescribeRequest(what.request));

@@ -251,7 +251,7 @@ TEST_F(AgentAcquiresTest, ABackgroundGrantEndsWithItsLifeline) {
 TEST_F(AgentAcquiresTest, AWaitEndsOneLeaseAfterTheLastRequest) {
   for (const bool in_background : {false, true}) {
     Start({});
-    custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/!in_background});
+    Greet(kOwn, /*is_concurrent=*/!in_background);
     in_background ? AskInBackground() : Ask(kOwn, "key");
     EXPECT_EQ(custodian_.NextDeadline().fast, now_.fast + absl::Seconds(1));
     PassSeconds(10);
@@ -267,7 +267,7 @@ TEST_F(AgentAcquiresTest, AWaitEndsOneLeaseAfterTheLastRequest) {
 }
 
 TEST_F(AgentAcquiresTest, AClientThatNeverGreetsMayWaitInSilence) {
-  custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/true});
+  Greet(kOwn, /*is_concurrent=*/true);
   Watch(kOwn);
   Ask(kOther, "key");
   PassSeconds(40);
@@ -275,7 +275,7 @@ TEST_F(AgentAcquiresTest, AClientThatNeverGreetsMayWaitInSilence) {
 }
 
 TEST_F(AgentAcquiresTest, SilenceDoesNotShortenTheTimeToReconnect) {
-  custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/true});
+  Greet(kOwn, /*is_concurrent=*/true);
   Ask(kOwn, "key");
   PassSeconds(29);
   Close(kOwn);

@@ -60,6 +60,13 @@ class CustodianTest : public testing::Test {
     Pass();
     return last_id_;
   }
+  void Greet(ConnectionId id, bool is_concurrent) {
+    custodian_.Step(
+        now_, RequestReceived{
+                  id,
+                  {.what = DriverRequest(StatusRequest()), .is_greeting = true},
+                  is_concurrent});
+  }
   uint64_t Ask(ConnectionId id, const std::string& key, uint64_t secret = 7) {
     return Send(id, {.operation = kAcquire,
                      .lock = {.key = key, .ttl = lease_, .wait = kLease},

@@ -30,7 +30,7 @@ TEST_F(CustodianTest, AClosedConnectionProvesNothing) {
 }
 
 TEST_F(CustodianTest, AWatchEndsAfterAMinuteOfSilence) {
-  custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/true});
+  Greet(kOwn, /*is_concurrent=*/true);
   const uint64_t id = Send(
       kOwn,
       {.operation = kWatch, .lock = {.key = "key", .wait = absl::Hours(1)}});
@@ -129,10 +129,10 @@ TEST_F(CustodianTest, AnAnchorNeedsItsFeature) {
 }
 
 TEST_F(CustodianTest, ItsOwnStallIsNoSilenceOfAClient) {
-  custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/true});
+  Greet(kOwn, /*is_concurrent=*/true);
   const uint64_t id = Ask(kOwn, "key");
   Pass(2 * kLease);
-  custodian_.Step(now_, ClientHeard{kOwn, /*greets=*/true});
+  Greet(kOwn, /*is_concurrent=*/true);
   Pass(absl::Seconds(1));
   EXPECT_FALSE(replies_.contains(id));
 }

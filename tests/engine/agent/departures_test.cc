@@ -24,7 +24,7 @@ class AgentConnectionsTest : public CustodianTest {
 
 TEST_F(AgentConnectionsTest, AFullAgentClosesTheConnectionThatIsIdleLongest) {
   Pass(absl::Seconds(1));
-  custodian_.Step(now_, ClientHeard{kOther, /*greets=*/false});
+  Greet(kOther, /*is_concurrent=*/false);
   EXPECT_EQ(Choose(), kOwn);
   EXPECT_EQ(Choose(/*is_remote=*/false, /*busy=*/kOwn), kOther);
   EXPECT_EQ(Choose(/*is_remote=*/true), ConnectionId());

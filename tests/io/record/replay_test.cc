@@ -185,7 +185,8 @@ class CustodianReplayTest : public ReplayTest {
     const auto record = [&](AgentEvent event) {
       std::ignore = recorder_->Step(custodian_, now, std::move(event));
     };
-    record(ClientConnected{kClient, {}, SharedBytes("a client")});
+    record(AccessChanged{{{{"user:1"}, {Right::kAcquire}, {"key"}}}});
+    record(ClientConnected{kClient, {}, SharedBytes("a client"), {"user:1"}});
     WorkForSegments(1);
     if (is_complete) {
       record(LeaveBegun());
@@ -198,7 +199,10 @@ class CustodianReplayTest : public ReplayTest {
   }
 
   static constexpr ConnectionId kClient{1};
-  Custodian custodian_{{}};
+  Custodian custodian_{
+      {.functions = {{[](absl::string_view /*name*/, uint64_t secret) {
+         return ~secret;
+       }}}}};
 };
 
 TEST_F(CustodianReplayTest, RepeatsTheRepliesToClients) {
