@@ -59,6 +59,11 @@ bool CanCommit(const absl::btree_set<NodeId>& able,
   });
 }
 
+bool MayStandWith(NodeId id, const Configuration& own,
+                  const Configuration& committed) {
+  return own.Contains(id) || committed.Contains(id);
+}
+
 Configuration LastConfiguration(const SavedState& disk) {
   for (auto entry = disk.entries.rbegin(); entry != disk.entries.rend();
        ++entry) {

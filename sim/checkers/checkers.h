@@ -46,6 +46,12 @@ class OneLeaderPerTerm {
 bool CanCommit(const absl::btree_set<NodeId>& able,
                const std::vector<Configuration>& known);
 
+// Whether a node whose log ends with the configuration `own` may stand for
+// election. A learner may have a change of voters that the voters have missed,
+// but it never stands, so its configuration helps nobody.
+bool MayStandWith(NodeId id, const Configuration& own,
+                  const Configuration& committed);
+
 // With which a process begins that finds `disk`.
 Configuration LastConfiguration(const SavedState& disk);
 

@@ -30,11 +30,9 @@ std::vector<Configuration> FindKnownVoters(const Evidence& evidence,
   const ClusterRecord& record = evidence.clusters.at(cluster);
   const bool has_committed = record.log.last() != LogIndex();
   std::vector<Configuration> known;
-  // A learner may have a change of voters that the voters have missed. It never
-  // stands for election, so that configuration helps nobody.
   const auto add = [&](NodeId id, const Configuration& configuration) {
-    if (!has_committed || configuration.Contains(id) ||
-        record.configurations.last().Contains(id)) {
+    if (!has_committed ||
+        MayStandWith(id, configuration, record.configurations.last())) {
       known.push_back(configuration);
     }
   };

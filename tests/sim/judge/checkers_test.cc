@@ -505,5 +505,18 @@ TEST(AnsweredOnceTest, RefusesToLetACallerWaitForEver) {
   EXPECT_FALSE(checker.CheckDeadlines(patience_ends));
 }
 
+// The sole voter is forced out while it hands its vote to its successor.
+TEST(MayStandWithTest, AChangeThatOnlyALearnerHasRestoresNoQuorum) {
+  const NodeId leaver = {1, 1};
+  const NodeId successor = {2, 2};
+  const NodeId learner = {3, 3};
+  const Configuration joint = {.voters = {{successor}}, .outgoing = {{leaver}}};
+  const Configuration last = {.voters = {{successor}}};
+  EXPECT_FALSE(CanCommit({successor, learner}, {joint}));
+  EXPECT_FALSE(MayStandWith(learner, last, joint));
+  EXPECT_TRUE(MayStandWith(successor, last, joint));
+  EXPECT_TRUE(MayStandWith(leaver, last, joint));
+}
+
 }  // namespace
 }  // namespace cachalot::sim
