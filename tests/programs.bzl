@@ -13,6 +13,6 @@ SHARED_PROGRAMS = {
     "engine_parts": _below("engine", "agent base birth client holder jobs locks storage types wire"),
     "io_parts": _below("io", "discovery driver local net os recipes record secure service telemetry thin"),
     "sim_parts": _below("sim", "agents clients explore judge report run world") + ["tests/scenarios"],
-    "tools_parts": _below("tools", "base benchmark cli/agent cli/cron cli/run examples http install json monitor") +
+    "tools_parts": _below("tools", "agent agent/http agent/json agent/monitor base cli/cron cli/run dev/benchmark examples install") +
                    ["tests/readme", "tests/tools"],
 }

@@ -10,7 +10,10 @@ exports_files([
 
 filegroup(
     name = "wrapper",
-    srcs = ["bazel"] + glob(["setup/*"]),
+    srcs = [
+        "bazel",
+        "//tools/build:setup",
+    ],
 )
 
 # Installs the library and its programs.
@@ -48,8 +51,8 @@ cc_binary(
 # Lock and release by the thousand; measure with -c opt.
 cc_binary(
     name = "bench",
-    data = ["//tools/benchmark:load"],
-    deps = ["//tools/benchmark:bench_main"],
+    data = ["//tools/dev/benchmark:load"],
+    deps = ["//tools/dev/benchmark:bench_main"],
 )
 
 # The README's example.
@@ -65,7 +68,7 @@ cc_binary(
         "//tests:__subpackages__",
         "//tools/install:__pkg__",
     ],
-    deps = ["//tools/simulator:simulate_main"],
+    deps = ["//tools/dev/simulator:simulate_main"],
 )
 
 # Runs every written mutant: see //tests/mutants.
@@ -81,7 +84,7 @@ sh_binary(
 # Everything that can happen in a small world: see //sim/explore.
 cc_binary(
     name = "explore",
-    deps = ["//tools/simulator:explore_main"],
+    deps = ["//tools/dev/simulator:explore_main"],
 )
 
 # Real agents under faults, for hours: see //tests/e2e:faults_test.cc.

@@ -8,7 +8,7 @@ flatbuffer_cc_library(
         "--gen-mutable",
         "--scoped-enums",
     ],
-    visibility = ["//tools/benchmark:__pkg__"],
+    visibility = ["//tools/dev/benchmark:__pkg__"],
 )
 
 room(

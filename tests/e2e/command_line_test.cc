@@ -19,7 +19,7 @@
 #include "tests/e2e/with_agents.h"
 #include "tests/runner/socket_path.h"
 #include "tools/base/child_process.h"
-#include "tools/harness/agent_cluster.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

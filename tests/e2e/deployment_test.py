@@ -287,9 +287,9 @@ class ServiceTest(unittest.TestCase):
         eventually(lambda: PODS[1].metric(grants) > before and PODS[1].metric("locks_lost_total"))
         for name in ["commit_duration_seconds_sum", "session_slack_seconds_sum"]:
             eventually(lambda: sum(pod.metric(name) for pod in PODS) > 0)
-        rules = yaml.safe_load(pathlib.Path("tools/monitor/alerts.yaml").read_text())["groups"][0]["rules"]
+        rules = yaml.safe_load(pathlib.Path("tools/agent/monitor/alerts.yaml").read_text())["groups"][0]["rules"]
         self.assertTrue(all(rule["annotations"]["action"] for rule in rules))
-        dashboard = json.loads(pathlib.Path("tools/monitor/dashboard.json").read_text())
+        dashboard = json.loads(pathlib.Path("tools/agent/monitor/dashboard.json").read_text())
         used = set(re.findall(r"(?:cachalot|process)_\w+", str([rules, dashboard])))
         self.assertGreater(len(used), 20)
         self.assertEqual(used - set(re.findall(r"^(?:# TYPE )?(\w+)", PODS[1].get("/metrics"), re.M)), set())

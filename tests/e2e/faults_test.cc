@@ -45,8 +45,8 @@
 #include "tests/runner/needs.h"
 #include "tools/base/child_process.h"
 #include "tools/base/flags.h"
-#include "tools/harness/agent_cluster.h"
-#include "tools/secure/authority.h"
+#include "tools/cli/secure/authority.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

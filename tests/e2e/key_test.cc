@@ -16,7 +16,7 @@
 #include "gtest/gtest.h"
 #include "io/secure/key_ring.h"
 #include "tools/base/child_process.h"
-#include "tools/harness/agent_cluster.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

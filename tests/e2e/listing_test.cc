@@ -11,7 +11,7 @@
 #include "tests/e2e/with_agents.h"
 #include "tools/base/child_process.h"
 #include "tools/base/json_text.h"
-#include "tools/harness/agent_cluster.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 #include "nlohmann/json.hpp"
 #include "tools/base/child_process.h"
-#include "tools/harness/agent_cluster.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 // Two of three agents are silent, and the third says so.
 

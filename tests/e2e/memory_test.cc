@@ -29,7 +29,7 @@
 #include "nlohmann/json.hpp"
 #include "tests/e2e/with_agents.h"
 #include "tools/base/child_process.h"
-#include "tools/harness/agent_cluster.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

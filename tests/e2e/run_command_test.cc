@@ -29,7 +29,7 @@
 #include "tests/runner/needs.h"
 #include "tools/base/child_process.h"
 #include "tools/base/interrupt.h"
-#include "tools/harness/agent_cluster.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

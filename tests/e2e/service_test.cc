@@ -17,7 +17,7 @@
 #include "gtest/gtest.h"
 #include "io/os/socket.h"
 #include "tools/base/child_process.h"
-#include "tools/harness/agent_cluster.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "engine/base/check.h"
+#include "tools/agent/monitor/process_use.h"
 #include "tools/cli/run/belief_instant.h"
-#include "tools/monitor/process_use.h"
 
 namespace cachalot::tools {
 namespace {

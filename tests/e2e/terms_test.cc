@@ -13,7 +13,7 @@
 #include "gtest/gtest.h"
 #include "tests/e2e/with_agents.h"
 #include "tools/base/child_process.h"
-#include "tools/harness/agent_cluster.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

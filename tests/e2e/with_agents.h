@@ -11,7 +11,7 @@
 #include "engine/types/memory.h"
 #include "engine/types/options.h"
 #include "gtest/gtest.h"
-#include "tools/harness/agent_cluster.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 

@@ -89,8 +89,8 @@ fuzz_target(
     name = "config_fuzz",
     deps = [
         "//engine/base",
+        "//tools/agent",
         "//tools/base:flags",
-        "//tools/cli/agent",
     ],
 )
 
@@ -135,7 +135,7 @@ fuzz_target(
     deps = [
         "//engine/base",
         "//io/local",
-        "//tools/http",
+        "//tools/agent/http",
     ],
 )
 
@@ -144,7 +144,7 @@ fuzz_target(
     deps = [
         "//engine/base",
         "//io/os",
-        "//tools/monitor",
+        "//tools/agent/monitor",
     ],
 )
 

@@ -7,10 +7,10 @@
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/input_file.h"
 #include "tests/fuzz/mutations.h"
+#include "tools/agent/agent.h"
+#include "tools/agent/agent_flags.h"
+#include "tools/agent/config_file.h"
 #include "tools/base/flags.h"
-#include "tools/cli/agent/agent.h"
-#include "tools/cli/agent/agent_flags.h"
-#include "tools/cli/agent/config_file.h"
 
 namespace cachalot::config_fuzz {
 

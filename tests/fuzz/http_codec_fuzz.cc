@@ -13,7 +13,7 @@
 #include "io/local/protocol.h"
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"
-#include "tools/http/http_codec.h"
+#include "tools/agent/http/http_codec.h"
 
 namespace cachalot::http_codec_fuzz {
 namespace {

@@ -16,7 +16,7 @@
 #include "io/os/socket.h"
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"
-#include "tools/monitor/http_server.h"
+#include "tools/agent/monitor/http_server.h"
 
 namespace cachalot::http_fuzz {
 namespace {

@@ -46,15 +46,15 @@ TIDY_GROUPS = {
     ],
     "tools": [
         "//tools/base:base",
-        "//tools/benchmark:benchmark",
+        "//tools/dev/benchmark:benchmark",
         "//tools/cli:cachalot_main",
         "//tools/cli/client:client",
         "//tools/cli/cron:cron",
         "//tools/cli/cron:readers",
         "//tools/cli/run:run",
         "//tools/examples:demo_main",
-        "//tools/http:http",
-        "//tools/json:json",
+        "//tools/agent/http:http",
+        "//tools/agent/json:json",
     ],
     "test_helpers": [
         "//tests/engine/budget:counted",
@@ -66,6 +66,6 @@ TIDY_GROUPS = {
         "//tests/engine/node:tests_body",
         "//tests/purity:tests_body",
         "//tests/released:tests_body",
-        "//tests/tools/http:cost_body",
+        "//tests/tools/agent/http:cost_body",
     ],
 }

@@ -21,10 +21,10 @@ FLAKE8 = ["/usr/bin/python3", "-m", "flake8", f"--config={TREE}/.flake8"]
 MYPY = ["env", "MYPYPATH=tools/python", "/usr/bin/python3", "-m", "mypy", "--strict"]
 MYPY += ["--follow-imports=silent", "--explicit-package-bases", "--cache-dir=/dev/null"]
 SHELLCHECK = ["shellcheck"]
-GO_MODULES = ("tools/go/", "tools/benchmark/load/", "tests/tools/go/")
+GO_MODULES = ("tools/go/", "tools/dev/benchmark/load/", "tests/tools/go/")
 GO_SERVICES = ["tests/services/former/election.go", "tools/examples/service/service.go"]
 JAVA_FOLDERS = (
-    "tools/java/", "tools/benchmark/load/", "tools/examples/service/", "tests/tools/java/"
+    "tools/java/", "tools/dev/benchmark/load/", "tools/examples/service/", "tests/tools/java/"
 )
 NODE_PACKAGES = ("tools/node/src/", "tests/e2e/clients/node/")
 
@@ -100,7 +100,7 @@ class NewFiles(unittest.TestCase):
         self.assertEqual(outside, [], "move these to where node_test checks them")
 
     def test_java_is_where_checkstyle_looks(self):
-        self.assertIn("tools/benchmark/load/Pairs.java", new_files("java"))
+        self.assertIn("tools/dev/benchmark/load/Pairs.java", new_files("java"))
         outside = [file for file in new_files("java") if not file.startswith(JAVA_FOLDERS)]
         self.assertEqual(outside, [], "move these to where //tests/tools/java:lint_test looks")
 

@@ -72,7 +72,7 @@ def _mutant(name, source, test):
         linkopts = ["-Wl,--allow-multiple-definition", "-s"],
         copts = ["-Og", "$(PRECOMPILED)"],
         toolchains = [_HEADERS],
-        deps = [_HEADERS, "//tools/simulator:simulate_main" if is_simulator else test + "_body"],
+        deps = [_HEADERS, "//tools/dev/simulator:simulate_main" if is_simulator else test + "_body"],
         **common
     )
     _mutant_files(name = name + "_files", srcs = [name], **common)

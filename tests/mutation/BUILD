@@ -13,7 +13,7 @@ _PROGRAMS = {
     "node_tests": "//tests/engine/node:tests_body",
     "property_tests": "//tests/properties:tests_body",
     "sim_tests": "//tests:sim_parts_body",
-    "simulate": "//tools/simulator:simulate_main",
+    "simulate": "//tools/dev/simulator:simulate_main",
 }
 
 exports_files([

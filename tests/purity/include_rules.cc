@@ -167,27 +167,33 @@ const std::vector<FolderRule>& FolderRules() {
         "sim/checkers/", "sim/model/", "sim/judge/", "sim/explore/"}},
       {"sim/", {"engine/", "sim/"}},
       {"tools/base/", {"engine/", "io/", "tools/base/"}},
-      {"tools/monitor/", {"engine/", "io/", "tools/monitor/"}},
-      {"tools/secure/", {"engine/", "io/", "tools/secure/"}},
-      {"tools/replay/",
-       {"engine/", "io/", "sim/", "tools/base/", "tools/replay/"}},
-      {"tools/harness/",
-       {"engine/", "io/", "tools/base/", "tools/secure/", "tools/harness/"}},
-      {"tools/json/",
-       {"engine/", "io/", "tools/base/", "tools/monitor/", "tools/json/"}},
-      {"tools/http/",
-       {"engine/", "io/", "tools/base/", "tools/json/", "tools/http/"}},
+      {"tools/agent/monitor/", {"engine/", "io/", "tools/agent/monitor/"}},
+      {"tools/cli/secure/", {"engine/", "io/", "tools/cli/secure/"}},
+      {"tools/cli/replay/",
+       {"engine/", "io/", "sim/", "tools/base/", "tools/cli/replay/"}},
+      {"tools/dev/harness/",
+       {"engine/", "io/", "tools/base/", "tools/cli/secure/",
+        "tools/dev/harness/"}},
+      {"tools/agent/json/",
+       {"engine/", "io/", "tools/base/", "tools/agent/monitor/",
+        "tools/agent/json/"}},
+      {"tools/agent/http/",
+       {"engine/", "io/", "tools/base/", "tools/agent/json/",
+        "tools/agent/http/"}},
+      {"tools/agent/",
+       {"engine/", "io/", "tools/base/", "tools/install/", "tools/agent/",
+        "tools/cli/client/", "tools/cli/commands/", "tools/cli/run/",
+        "tools/cli/secure/"}},
       {"tools/cli/",
-       {"engine/", "io/", "tools/base/", "tools/http/", "tools/install/",
-        "tools/json/", "tools/monitor/", "tools/replay/", "tools/secure/",
+       {"engine/", "io/", "tools/base/", "tools/install/", "tools/agent/",
         "tools/cli/"}},
       {"tools/examples/", {"engine/", "io/", "tools/base/", "tools/examples/"}},
-      {"tools/benchmark/",
-       {"engine/", "io/", "tools/base/", "tools/harness/agent_cluster.h",
-        "tools/secure/", "tools/benchmark/"}},
-      {"tools/simulator/",
+      {"tools/dev/benchmark/",
+       {"engine/", "io/", "tools/base/", "tools/dev/harness/agent_cluster.h",
+        "tools/cli/secure/", "tools/dev/benchmark/"}},
+      {"tools/dev/simulator/",
        {"engine/", "io/os/forked_child.h", "sim/", "tools/base/",
-        "tools/install/", "tools/simulator/"}},
+        "tools/install/", "tools/dev/simulator/"}},
       {"tools/", {"engine/", "io/", "sim/", "tools/"}},
   };
   return *rules;
@@ -241,11 +247,16 @@ constexpr absl::string_view kRoomsInOrder[] = {
     "io/api/",           "io/recipes/",
     "tools/cli/client/", "tools/cli/commands/",
     "tools/cli/run/",    "tools/cli/cron/",
-    "tools/cli/agent/",
+    "tools/agent/",
 };
 
 // The place of a file's room in kRoomsInOrder, if it is listed.
 std::optional<size_t> FloorOf(absl::string_view path) {
+  // The commands use the libraries in the agent's subfolders.
+  if (absl::string_view rest = path;
+      absl::ConsumePrefix(&rest, "tools/agent/") &&
+      absl::StrContains(rest, '/'))
+    return std::nullopt;
   for (size_t i = 0; i < std::size(kRoomsInOrder); ++i) {
     if (absl::StartsWith(path, kRoomsInOrder[i])) return i;
   }

@@ -125,17 +125,17 @@ TEST(IncludeRulesTest, ProgramsDoNotIncludeEachOther) {
   EXPECT_EQ(
       Violations("tools/cli/a.cc", "#include \"sim/world/world.h\"\n").size(),
       1);
-  EXPECT_EQ(
-      Violations("tools/simulator/a.cc", "#include \"io/driver/driver.h\"\n")
-          .size(),
-      1);
+  EXPECT_EQ(Violations("tools/dev/simulator/a.cc",
+                       "#include \"io/driver/driver.h\"\n")
+                .size(),
+            1);
   EXPECT_EQ(
       Violations("tools/base/a.cc", "#include \"tools/cli/client/ask.h\"\n")
           .size(),
       1);
-  EXPECT_THAT(Violations("tools/benchmark/a.cc",
+  EXPECT_THAT(Violations("tools/dev/benchmark/a.cc",
                          "#include \"tools/base/words.h\"\n"
-                         "#include \"tools/harness/agent_cluster.h\"\n"),
+                         "#include \"tools/dev/harness/agent_cluster.h\"\n"),
               IsEmpty());
 }
 

@@ -129,7 +129,7 @@ room_tests(
         "//io/telemetry",
         "//tests/purity:source_tree",
         "//tools/base",
-        "//tools/harness",
+        "//tools/dev/harness",
         "@com_google_absl//absl/cleanup",
     ],
 )
@@ -148,7 +148,7 @@ sh_test(
         "//tools:ARCHITECTURE.md",
         "//tools:BUILD",
         "//tools:install",
-        "//tools/benchmark:README.md",
+        "//tools/dev/benchmark:README.md",
         "//tools/docs",
         "//tools/install/debian:cachalot-crontab.service",
         "//tools/install/debian:cachalot.service",

@@ -6,7 +6,7 @@ import re
 import textwrap
 
 PAGES = [pathlib.Path("README.md"), pathlib.Path("tools/ARCHITECTURE.md"),
-         pathlib.Path("tools/benchmark/README.md"),
+         pathlib.Path("tools/dev/benchmark/README.md"),
          *sorted(pathlib.Path("tools/docs").glob("*.md"))]
 PROGRAMS_AND_FILES = set("c cmake cpp go haproxy java js nginx python sql toml ts xml".split())
 DIAGRAMS_AND_OUTPUT = {"", "text"}

@@ -17,7 +17,7 @@
 #include "gtest/gtest.h"
 #include "tests/purity/source_tree.h"
 #include "tools/base/child_process.h"
-#include "tools/harness/agent_cluster.h"
+#include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot {
 namespace {

@@ -310,7 +310,8 @@ def session_facts(program, folder, agent_type=Agent):
 
 def program_sources(tree):
     """The text of the `cachalot` program, without benchmarks or examples."""
-    names = "cli", "http", "json", "monitor", "replay"
+    # The last four are the folders of releases up to 0.12.0.
+    names = "agent", "cli", "http", "json", "monitor", "replay"
     folders = [pathlib.Path(tree, "tools", name) for name in names]
     return "".join(file.read_text() for folder in folders for file in folder.rglob("*.cc"))
 

@@ -18,7 +18,7 @@ room(
         "//sim/run",
         "//sim/world",
         "//sim/world:describe",
-        "//tools/simulator",
+        "//tools/dev/simulator",
     ],
 )
 
@@ -30,7 +30,7 @@ room_tests(
         "//engine/base",
         "//sim/run",
         "//sim/world",
-        "//tools/simulator",
+        "//tools/dev/simulator",
     ],
 )
 

@@ -25,7 +25,7 @@
 #include "sim/world/world.h"
 #include "tests/scenarios/run_scenario.h"
 #include "tests/scenarios/script.h"
-#include "tools/simulator/shrinking.h"
+#include "tools/dev/simulator/shrinking.h"
 
 namespace cachalot::sim {
 namespace {

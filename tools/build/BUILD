@@ -6,6 +6,12 @@ package(default_visibility = ["//:__subpackages__"])
 
 exports_files(["join_sources.sh"])
 
+# What tools/bazel reads.
+filegroup(
+    name = "setup",
+    srcs = glob(["setup/*"]),
+)
+
 # --config=clang: every source is a translation unit of its own.
 config_setting(
     name = "separate_sources",

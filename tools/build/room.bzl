@@ -51,8 +51,8 @@ _REQUEST_PATH = ["engine/" + name for name in ["agent", "client", "consensus", "
     "io/" + name
     for name in ["driver", "local", "os", "service"]
 ] + ["sim/" + name for name in ["checkers", "clients", "judge", "model", "world"]] + [
-    "tools/http",
-    "tools/json",
+    "tools/agent/http",
+    "tools/agent/json",
 ]
 _MORE_INLINING = [
     "--param=early-inlining-insns=30",

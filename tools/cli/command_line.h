@@ -9,9 +9,9 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/types/limits.h"
+#include "tools/agent/agent.h"
+#include "tools/agent/config_file.h"
 #include "tools/base/exit_codes.h"
-#include "tools/cli/agent/agent.h"
-#include "tools/cli/agent/config_file.h"
 #include "tools/cli/client/ask.h"
 #include "tools/cli/commands/admin_commands.h"
 #include "tools/cli/commands/client_commands.h"
@@ -24,8 +24,8 @@
 #include "tools/cli/commands/snapshot_command.h"
 #include "tools/cli/commands/upgrade_command.h"
 #include "tools/cli/cron/cron_commands.h"
+#include "tools/cli/replay/replay_command.h"
 #include "tools/cli/run/run_command.h"
-#include "tools/replay/replay_command.h"
 
 namespace cachalot::tools {
 

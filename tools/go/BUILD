@@ -4,6 +4,6 @@ filegroup(
     srcs = glob(["**/*.go"]) + ["go.mod"],
     visibility = [
         "//tests:__subpackages__",
-        "//tools/benchmark:__pkg__",
+        "//tools/dev/benchmark:__pkg__",
     ],
 )

@@ -66,9 +66,9 @@ ln -sf libcachalot.so.0 "${to}/lib/libcachalot.so"
 put 644 lib/python3/dist-packages/cachalot tools/python/cachalot/*
 put 644 lib/pkgconfig "${here}"/cachalot{,-shared}.pc
 put 644 lib/cmake/cachalot "${here}"/cachalotConfig*.cmake
-put 644 share/doc/cachalot tools/http/openapi.yaml "${here}/NOTICES"
+put 644 share/doc/cachalot tools/agent/http/openapi.yaml "${here}/NOTICES"
 "${here}/manual.sh" "${to}/share/doc/cachalot/manual" || fail "cannot write to ${to}/share/doc"
-put 644 share/cachalot tools/monitor/{alerts.yaml,dashboard.json}
+put 644 share/cachalot tools/agent/monitor/{alerts.yaml,dashboard.json}
 # The Debian package has no simulator, whose name is too general for /usr/bin.
 for program in "${here}"/bin/*; do
   program="${program##*/}"

@@ -5,9 +5,9 @@
 
 set -euo pipefail
 
-install -D -m 644 -t "$1" tools/docs/*.{md,svg,png} tools/http/openapi.yaml \
+install -D -m 644 -t "$1" tools/docs/*.{md,svg,png} tools/agent/http/openapi.yaml \
   tools/install/{compose,kubernetes}.yaml tools/install/debian/cachalot{.service,.toml,-crontab.service} \
-  tools/monitor/{alerts.yaml,dashboard.json}
+  tools/agent/monitor/{alerts.yaml,dashboard.json}
 # shellcheck disable=SC2016 # the backticks are Markdown
 sed -i -E 's%\]\(\.\./(http|install/debian|install|monitor)/%](%g
   s%\[([^]]*)\]\(\.\./\.\./([^)#]*)[^)]*\)%\1 (`\2` in the source)%g

@@ -8,7 +8,7 @@ filegroup(
     ],
     visibility = [
         "//tests:__subpackages__",
-        "//tools/benchmark:__pkg__",
+        "//tools/dev/benchmark:__pkg__",
         "//tools/release:__pkg__",
     ],
 )

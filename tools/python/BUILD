@@ -4,7 +4,7 @@ filegroup(
     srcs = glob(["cachalot/*.py"]) + ["cachalot/py.typed"],
     visibility = [
         "//tests:__subpackages__",
-        "//tools/benchmark:__pkg__",
+        "//tools/dev/benchmark:__pkg__",
         "//tools/install:__pkg__",
         "//tools/release:__pkg__",
     ],

@@ -36,8 +36,8 @@ build_archive() {
   strip -o "${tree}/cachalot" tools/release/cachalot
   chmod 755 "${tree}/cachalot"
   install -m 644 -t "${tree}" "${notices}" tools/install/cachalot.{1,bash} \
-    tools/install/debian/cachalot{.service,.toml,-crontab.service} tools/http/openapi.yaml \
-    tools/monitor/{alerts.yaml,dashboard.json}
+    tools/install/debian/cachalot{.service,.toml,-crontab.service} tools/agent/http/openapi.yaml \
+    tools/agent/monitor/{alerts.yaml,dashboard.json}
   tools/install/manual.sh "${tree}/manual"
   tar --sort=name --mtime=@1700000000 --numeric-owner --owner=0 --group=0 -C "${work}" -c "${name}" |
     gzip -n > "${built}/${name}.tar.gz"

@@ -51,7 +51,7 @@ sh_library(
     name = "soak_files",
     testonly = True,
     srcs = ["counter_test.py"],
-    data = COUNTERS + glob(["node/*"]) + ["//tools/http:openapi.yaml"],
+    data = COUNTERS + glob(["node/*"]) + ["//tools/agent/http:openapi.yaml"],
     visibility = ["//tools:__pkg__"],
 )
 

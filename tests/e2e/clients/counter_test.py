@@ -36,7 +36,7 @@ class CounterTest(ClusterTest):
     def generate_node_client(self):
         folder = self.folder / "node"
         shutil.copytree("tests/e2e/clients/node", folder)
-        shutil.copy("tools/http/openapi.yaml", folder)
+        shutil.copy("tools/agent/http/openapi.yaml", folder)
         for command in (["npm", "install"], ["npm", "run", "build"]):
             subprocess.run(command, cwd=folder, check=True, timeout=600)
         return ["node", folder / "counter.js"]

@@ -7,7 +7,7 @@ room(
         "//engine/base",
         "//io/os",
         "//io/secure",
-        "//tools/secure",
+        "//tools/cli/secure",
     ],
 )
 

@@ -9,7 +9,7 @@
 #include "engine/base/check.h"
 #include "io/secure/certificates.h"
 #include "io/secure/secure_stream.h"
-#include "tools/secure/authority.h"
+#include "tools/cli/secure/authority.h"
 
 namespace cachalot {
 

@@ -7,7 +7,7 @@ import shutil
 
 CXX = ["g++", "-std=c++20", "-w", "-iquote", "."]
 # The current helpers of the tests of commands. The library's archive does not have them.
-HARNESS = ["tools/base", "tools/harness", "tools/secure"]
+HARNESS = ["tools/base", "tools/dev/harness", "tools/cli/secure"]
 JUNIT = """apiguardian-api opentest4j opentest4j-reporting-events opentest4j-reporting-schema
     picocli junit-jupiter-api junit-jupiter-engine junit-platform-commons junit-platform-console
     junit-platform-engine junit-platform-launcher junit-platform-reporting""".split()

@@ -6,6 +6,13 @@ import tempfile
 
 # These come from the release. The manual does too, because tests run its examples.
 FORMER_FOLDERS = ["tests", "tools/docs"]
+# The folders that the tests of releases up to 0.12.0 name, and where they are now.
+MOVED_FOLDERS = {
+    "tools/harness": "tools/dev/harness",
+    "tools/http": "tools/agent/http",
+    "tools/monitor": "tools/agent/monitor",
+    "tools/secure": "tools/cli/secure",
+}
 # Bazel and GoogleTest use these variables to talk to the outermost test only.
 RUNNER_VARIABLES = ("CACHALOT_", "GTEST_", "TEST_", "XML_OUTPUT_FILE")
 KEPT_VARIABLES = {"CACHALOT_NO_SKIPS"}
@@ -55,6 +62,8 @@ class Tree:
         link_missing(self.checkout / "tools/install", self.top / "tools/install")
         (self.top / "tools/install/libcachalot.so").symlink_to(self.prefix / "lib/libcachalot.so")
         link_missing(self.checkout / "tools", self.top / "tools")
+        for former, current in MOVED_FOLDERS.items():
+            (self.top / former).symlink_to(self.checkout / current)
         for folder in ["engine", "io"]:
             (self.top / folder).symlink_to(self.checkout / folder)
 

@@ -29,7 +29,7 @@ sh_test(
     data = glob(["**/*.go"]) + [
         "go.mod",
         "//tests/services/former:election.go",
-        "//tools/benchmark:load",
+        "//tools/dev/benchmark:load",
         "//tools/examples/service:sources",
     ],
     tags = SECOND_STAGE,

@@ -16,12 +16,12 @@ export GOENV=off GOFLAGS=-buildvcs=false GOPROXY=off TMPDIR="${scratch}"
 # For the second stage.
 if [[ "${1:-}" == --lint ]]; then
   services=(tools/examples/service/service.go tests/services/former/election.go)
-  unformatted="$(gofmt -l tools/go tools/benchmark/load tests/tools/go "${services[@]}")"
+  unformatted="$(gofmt -l tools/go tools/dev/benchmark/load tests/tools/go "${services[@]}")"
   if [[ -n "${unformatted}" ]]; then
     echo "Run gofmt -w on: ${unformatted}"
     exit 1
   fi
-  (cd tools/benchmark/load && go vet .)
+  (cd tools/dev/benchmark/load && go vet .)
   cd tests/tools/go
   go vet example.com/cachalot/...
   for service in "${services[@]}"; do

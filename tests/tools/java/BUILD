@@ -20,7 +20,7 @@ load("//tests:stages.bzl", "ALONE", "SECOND_STAGE")
         "//tests/conformance/adapters/cpp:adapter",
     ]),
     ("lint", [
-        "//tools/benchmark:load",
+        "//tools/dev/benchmark:load",
         "//tools/examples/service:sources",
     ]),
     ("maven", []),

@@ -45,13 +45,13 @@ extract_examples() {
 test_lint() {
   local -a sources
   # Checkstyle cannot parse the declaration of a module.
-  mapfile -t sources < <(find -L tools/java "$here" tools/benchmark/load tools/examples/service \
+  mapfile -t sources < <(find -L tools/java "$here" tools/dev/benchmark/load tools/examples/service \
     -name '*.java' ! -name module-info.java)
   checkstyle -c tools/java/checkstyle.xml "${sources[@]}"
   echo 'import java.util.List; class Planted {}' >"$work/Planted.java"
   checkstyle -c tools/java/checkstyle.xml "$work/Planted.java" >"$work/findings" && return 1
   grep UnusedImports "$work/findings"
-  compile "$(debian_jars curator-{client,framework,recipes})$jar" tools/benchmark/load
+  compile "$(debian_jars curator-{client,framework,recipes})$jar" tools/dev/benchmark/load
   # The core gets its time, its threads and its I/O from its driver.
   jdeps -verbose:class "$jar" | grep '^ *cachalot\.core\.' >"$work/uses"
   local impure='cachalot\.(io|[A-Z])|java\.(net|time|nio\.(file|channels)|util\.concurrent)'

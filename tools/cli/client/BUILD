@@ -15,8 +15,8 @@ room(
         "//io/service",
         "//io/telemetry",
         "//io/thin",
+        "//tools/agent/json",
+        "//tools/agent/monitor",
         "//tools/base",
-        "//tools/json",
-        "//tools/monitor",
     ],
 )

@@ -15,12 +15,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "io/os/escape.h"
+#include "tools/agent/json/json_writer.h"
+#include "tools/agent/json/lock_json.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/named_agent.h"
-#include "tools/json/json_writer.h"
-#include "tools/json/lock_json.h"
 
 namespace cachalot::tools {
 

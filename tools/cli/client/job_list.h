@@ -10,8 +10,8 @@
 #include "engine/jobs/refused_file.h"
 #include "io/local/client.h"
 #include "io/os/wait_deadline.h"
+#include "tools/agent/monitor/job_view.h"
 #include "tools/base/json_text.h"
-#include "tools/monitor/job_view.h"
 
 namespace cachalot::tools {
 

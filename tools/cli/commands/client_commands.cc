@@ -21,16 +21,16 @@
 #include "io/os/escape.h"
 #include "io/telemetry/agent_status.h"
 #include "io/telemetry/survival_text.h"
+#include "tools/agent/json/json_writer.h"
+#include "tools/agent/json/lock_json.h"
+#include "tools/agent/json/memory_text.h"
+#include "tools/agent/json/status_json.h"
+#include "tools/agent/json/upgrade_text.h"
+#include "tools/agent/monitor/dropped.h"
 #include "tools/base/output.h"
 #include "tools/base/table.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/ask.h"
-#include "tools/json/json_writer.h"
-#include "tools/json/lock_json.h"
-#include "tools/json/memory_text.h"
-#include "tools/json/status_json.h"
-#include "tools/json/upgrade_text.h"
-#include "tools/monitor/dropped.h"
 
 namespace cachalot::tools {
 

@@ -12,12 +12,12 @@
 #include "io/local/protocol.h"
 #include "io/os/escape.h"
 #include "io/os/wait_deadline.h"
+#include "tools/agent/json/json_writer.h"
+#include "tools/agent/json/lock_json.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/command_session.h"
-#include "tools/json/json_writer.h"
-#include "tools/json/lock_json.h"
-#include "tools/replay/replay_command.h"
+#include "tools/cli/replay/replay_command.h"
 
 namespace cachalot::tools {
 namespace {

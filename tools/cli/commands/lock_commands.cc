@@ -26,13 +26,13 @@
 #include "io/os/escape.h"
 #include "io/os/wait_deadline.h"
 #include "io/telemetry/survival_text.h"
+#include "tools/agent/json/json_writer.h"
+#include "tools/agent/json/lock_json.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/command_lock.h"
 #include "tools/cli/client/command_session.h"
-#include "tools/json/json_writer.h"
-#include "tools/json/lock_json.h"
 
 namespace cachalot::tools {
 

@@ -20,7 +20,7 @@
 #include "io/os/escape.h"
 #include "tools/base/output.h"
 #include "tools/cli/client/ask.h"
-#include "tools/secure/authority.h"
+#include "tools/cli/secure/authority.h"
 
 namespace cachalot::tools {
 namespace {

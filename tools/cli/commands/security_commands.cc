@@ -20,8 +20,8 @@
 #include "tools/base/output.h"
 #include "tools/cli/client/ask.h"
 #include "tools/cli/commands/revoke_certificates.h"
-#include "tools/secure/authority.h"
-#include "tools/secure/key_file.h"
+#include "tools/cli/secure/authority.h"
+#include "tools/cli/secure/key_file.h"
 
 namespace cachalot::tools {
 namespace {

@@ -9,9 +9,9 @@
 #include "engine/types/features.h"
 #include "io/local/protocol.h"
 #include "io/os/wait_deadline.h"
+#include "tools/agent/json/json_writer.h"
+#include "tools/agent/json/upgrade_text.h"
 #include "tools/base/output.h"
-#include "tools/json/json_writer.h"
-#include "tools/json/upgrade_text.h"
 
 namespace cachalot::tools {
 namespace {

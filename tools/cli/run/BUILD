@@ -12,9 +12,9 @@ room(
         "//io/os",
         "//io/recipes",
         "//io/thin",
+        "//tools/agent/json",
         "//tools/base",
         "//tools/cli/client",
         "//tools/cli/commands",
-        "//tools/json",
     ],
 )

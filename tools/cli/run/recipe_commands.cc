@@ -8,12 +8,12 @@
 #include "io/local/protocol.h"
 #include "io/os/escape.h"
 #include "io/recipes/election.h"
+#include "tools/agent/json/json_writer.h"
+#include "tools/agent/json/lock_json.h"
 #include "tools/base/output.h"
 #include "tools/cli/client/command_session.h"
 #include "tools/cli/commands/inspect_commands.h"
 #include "tools/cli/run/job_process.h"
-#include "tools/json/json_writer.h"
-#include "tools/json/lock_json.h"
 
 namespace cachalot::tools {
 namespace {

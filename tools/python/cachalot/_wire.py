@@ -1,4 +1,4 @@
-"""The JSON of requests and replies: see tools/http/openapi.yaml."""
+"""The JSON of requests and replies: see tools/agent/http/openapi.yaml."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-// Package wire has the messages of tools/http/openapi.yaml.
+// Package wire has the messages of tools/agent/http/openapi.yaml.
 package wire
 
 import (

@@ -1,3 +1,0 @@
-#!/bin/bash
-# Prometheus evaluates the alert rules on made-up series.
-exec promtool test rules tests/tools/monitor/alerts_test.yaml

@@ -1,0 +1,74 @@
+#include "tools/dev/benchmark/etcd_cluster.h"
+
+#include <fstream>
+#include <iterator>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "tools/cli/secure/authority.h"
+#include "tools/dev/harness/agent_cluster.h"
+
+namespace cachalot::tools {
+
+absl::StatusOr<EtcdCluster> EtcdCluster::Start(const std::string& folder) {
+  constexpr size_t kMembers = 3;
+  const absl::StatusOr<std::vector<int>> ports = FreePorts(2 * kMembers);
+  if (!ports.ok()) return ports.status();
+  const Authority authority(folder);
+  const absl::Status issued =
+      authority.Issue("etcd", CertificateRole::kMember, {}, {"127.0.0.1"});
+  if (!issued.ok()) return issued;
+  const CertificateFiles files = authority.FilesOf("etcd");
+  const auto url = [&](size_t i) {
+    return absl::StrCat("https://127.0.0.1:", (*ports)[i]);
+  };
+  std::vector<std::string> peers;
+  for (size_t i = 0; i < kMembers; ++i) {
+    peers.push_back(absl::StrCat("etcd", i, "=", url(i)));
+  }
+  EtcdCluster cluster;
+  for (size_t i = 0; i < kMembers; ++i) {
+    const std::string clients = url(kMembers + i);
+    std::vector<std::string> command = {
+        "/usr/bin/etcd", absl::StrCat("--name=etcd", i),
+        absl::StrCat("--data-dir=", folder, "/etcd", i),
+        "--initial-cluster=" + absl::StrJoin(peers, ","),
+        "--listen-peer-urls=" + url(i),
+        "--initial-advertise-peer-urls=" + url(i),
+        "--listen-client-urls=" + clients, "--advertise-client-urls=" + clients,
+        // Nobody reads its log later, and a full pipe would stop it.
+        "--logger=zap",
+        absl::StrCat("--log-outputs=", folder, "/etcd", i, ".log")};
+    for (const char* const side : {"--", "--peer-"}) {
+      command.insert(command.end(),
+                     {absl::StrCat(side, "cert-file=", files.cert),
+                      absl::StrCat(side, "key-file=", files.key),
+                      absl::StrCat(side, "trusted-ca-file=", files.ca),
+                      absl::StrCat(side, "client-cert-auth")});
+    }
+    absl::StatusOr<ChildProcess> member =
+        ChildProcess::Start(std::move(command));
+    if (!member.ok()) {
+      return absl::NotFoundError(absl::StrCat(
+          member.status().message(), "; install the package etcd-server"));
+    }
+    cluster.members.push_back(*std::move(member));
+    cluster.addresses.push_back(clients);
+  }
+  for (size_t i = 0; i < kMembers; ++i) {
+    const absl::Status ready =
+        Eventually("etcd to serve clients", absl::Seconds(30), [&] {
+          std::ifstream log(absl::StrCat(folder, "/etcd", i, ".log"));
+          const std::string text(std::istreambuf_iterator<char>(log), {});
+          return absl::StrContains(text, "serving client traffic");
+        });
+    if (!ready.ok()) return ready;
+  }
+  return cluster;
+}
+
+}  // namespace cachalot::tools
