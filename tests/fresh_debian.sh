@@ -51,7 +51,7 @@ enter() {
     chown -R "$2:" /src
   fi
   runuser --login "$2" --command \
-    'cd /src && time tools/bazel run //tools:demo && time tools/bazel test //...'
+    'cd /src && time tools/bazel run //tools:demo && time tools/bazel test //tests:quick && time tools/bazel test //...'
 }
 
 # Bash remains process 1, and reaps orphans.

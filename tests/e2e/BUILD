@@ -272,9 +272,11 @@ sh_test(
         "//tests/runner:needs",
         "//tools:cachalot",
     ],
+    visibility = ["//tests:__pkg__"],
 ) for name in [
     "backups_test",
     "destructive_commands_test",
+    "failover_test",
     "full_disk_test",
     "orders_test",
     "recovery_test",

@@ -13,23 +13,29 @@ sh_test(
     data = ["//tools:simulate"],
 )
 
-# Seeds derived from the commit, so that each commit runs new ones. It has no
-# shards, because the limits on excused and vacuous seeds apply to the sum.
-sh_test(
-    name = "commit_seeds_test",
+# Seeds derived from the commit, so that each commit runs new ones. They have no
+# shards, because the limits on excused and vacuous seeds apply to the sum. The
+# two tests share no seed.
+[sh_test(
+    name = name,
     size = "large",
     srcs = ["run_seeds.sh"],
     args = [
         "$(rootpath //tools:simulate)",
         "--commit=$(rootpath //tests:commit)",
-        "--each=400",
+        "--skip=%d" % skip,
+        "--each=%d" % count,
         "--jobs=4",
     ],
     data = [
         "//tests:commit",
         "//tools:simulate",
     ],
-)
+    visibility = ["//tests:__pkg__"],
+) for name, skip, count in [
+    ("commit_seeds_test", 0, 400),
+    ("quick_seeds_test", 400, 100),
+]]
 
 # Any number of seeds: see "A farm of seeds" in sim/README.md.
 sh_test(

@@ -1,10 +1,11 @@
 #!/bin/bash
 #
-# run_seeds.sh SIMULATE [--after=SEED | --commit=FILE] [--each=COUNT] [--jobs=COUNT]
+# run_seeds.sh SIMULATE [--after=SEED | --commit=FILE] [--skip=COUNT] [--each=COUNT] [--jobs=COUNT]
 #
 # Runs the seeds of one shard: COUNT seeds that no other shard and no other run
 # (--runs_per_test) has. They follow SEED, or a number derived from the commit in
-# FILE. For failed seeds, writes traces, pages, choices and scenarios to the test's
+# FILE, and the seeds that are skipped.
+# For failed seeds, writes traces, pages, choices and scenarios to the test's
 # outputs.
 
 set -uo pipefail
@@ -40,11 +41,12 @@ record() {
 
 main() {
   simulate="$1"
-  local after=0 each=100 jobs=1 argument
+  local after=0 skip=0 each=100 jobs=1 argument
   for argument in "${@:2}"; do
     case "${argument}" in
       --after=*) after="${argument#*=}" ;;
       --commit=*) after="$(seeds_of_commit "${argument#*=}")" ;;
+      --skip=*) skip="${argument#*=}" ;;
       --jobs=*) jobs="${argument#*=}" ;;
       --each=*) each="${argument#*=}" ;;
       *) echo "unknown argument: ${argument}" >&2; return 2 ;;
@@ -55,7 +57,7 @@ main() {
   local shard="${TEST_SHARD_INDEX:-0}" shards="${TEST_TOTAL_SHARDS:-1}"
   local run="${TEST_RANDOM_SEED:-1}"
   [[ -z "${TEST_SHARD_STATUS_FILE:-}" ]] || touch "${TEST_SHARD_STATUS_FILE}"
-  local first=$((after + ((run - 1) * shards + shard) * each + 1))
+  local first=$((after + skip + ((run - 1) * shards + shard) * each + 1))
   local seeds="--seeds=${first}..$((first + each - 1))"
 
   local log="${TEST_TMPDIR}/log"

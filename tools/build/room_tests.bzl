@@ -34,7 +34,7 @@ def room_tests(
         data = [],
         copts = [],
         options = {}):
-    """The program `name`, and a test X_test for each X_test.cc in it.
+    """The program `name`, and a test X_test for each X_test.cc in it, and NAME_suite with all.
 
     Each test starts the program with --file, so the tests of different files
     never share a process. If //tests:programs.bzl lists the folder, a shared
@@ -87,3 +87,9 @@ def room_tests(
             visibility = ["//tests/mutants:__pkg__"],
             **options.get(test, {})
         )
+    native.test_suite(
+        name = name + "_suite",
+        tests = tests,
+        tags = ["manual"],
+        visibility = ["//tests:__pkg__"],
+    )
