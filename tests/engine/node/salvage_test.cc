@@ -189,7 +189,10 @@ TEST_F(SalvageTest, FoundersThatRecoverPreferTheValuesOfALaterCluster) {
       // The stale founder gives up its log before it hears of the successor.
       cluster_.CutOff(current);
       StartEmpty(1);
-      Restart(stale);
+      // Its tokens were ahead of the clock, so they do not show its age.
+      SavedState disk = cluster_.DiskOf(stale);
+      disk.memory->tokens_seen = FencingToken(uint64_t{1} << 61);
+      StartWith(stale, disk);
       ASSERT_TRUE(cluster_.RunUntil([&] { return ClusterOf(stale).IsNone(); },
                                     absl::Minutes(2)));
       cluster_.Kill(1);
