@@ -15,16 +15,16 @@ void AgentOutbox::Emplace(Make make) {
                         InPlace(make));
 }
 
-void AgentOutbox::Add(AgentAction&& action) {
-  actions_.push_back(std::move(action));
-}
-
 void AgentOutbox::Submit(RequestId request, Request&& body) {
   Emplace([&] { return RequestSubmitted{request, std::move(body)}; });
 }
 
 void AgentOutbox::Notify(NotifyHolder&& notice) {
   Emplace([&] { return TellEmbedder{std::move(notice)}; });
+}
+
+void AgentOutbox::Notify(RenewalDue due) {
+  Emplace([&] { return TellEmbedder{due}; });
 }
 
 void AgentOutbox::Send(const ReplyTo& to, AgentReply&& reply) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -27,9 +28,14 @@ class AgentOutbox {
   // A step begins and ends by exchanging the list with its caller's.
   void Swap(AgentActions& actions) { actions_.swap(actions); }
 
-  void Add(AgentAction&& action);
+  template <typename Action>
+  void Add(Action&& action) {
+    actions_.emplace_back(std::forward<Action>(action));
+  }
   void Submit(RequestId request, Request&& body);
-  void Notify(NotifyHolder&& notice);  // the embedder
+  // Both tell the embedder.
+  void Notify(NotifyHolder&& notice);
+  void Notify(RenewalDue due);
 
   void Send(const ReplyTo& to, AgentReply&& reply);
   void Send(const ReplyTo& to, Answer&& answer);

@@ -216,7 +216,7 @@ void Renewals::OnTime() {
     const Custody* const custody = core_.grants.TakeRenewalDue(core_.now.fast);
     if (custody == nullptr) break;
     if (custody->is_embedded()) {
-      core_.outbox.Add(TellEmbedder{RenewalDue{custody->token}});
+      core_.outbox.Notify(RenewalDue{custody->token});
     } else if (keeper_.leases().HasLiveBinding(core_, *custody)) {
       RenewNow(*custody);
     }
