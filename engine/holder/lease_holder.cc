@@ -516,9 +516,12 @@ void LeaseHolder::NoteHeard(FastInstant now, LinkId link) {
 }
 
 void LeaseHolder::LoseImmovable(FastInstant now) {
+  absl::erase_if(cut_off_,
+                 [now](const auto& lock) { return lock.second <= now; });
   for (auto next = leases_.begin(); next != leases_.end();) {
     Lease& lease = (next++)->second;
     if (lease.is_portable) continue;
+    cut_off_[lease.token] = lease.valid_until;
     // It may still be bound to a connection that the agent thinks is open.
     if (lease.granted_on != link_) {
       const FastInstant end = std::max(now, lease.valid_until);

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/agent/client_request.h"
@@ -223,6 +224,9 @@ class LeaseHolder final : private LeaseSharing::Holder {
   size_t immovable_leases_ = 0;
   size_t immovable_releases_ = 0;
   NodeId immovable_at_;
+  // The validities of locks that were lost with their connection. The
+  // application may use each until then.
+  absl::btree_map<FencingToken, FastInstant> cut_off_;
   FastInstant stay_until_;  // for those releases
   absl::Duration span_min_ = absl::InfiniteDuration();
   FastInstant stalled_since_ = FastInstant::Never();

@@ -89,6 +89,10 @@ void LeaseHolder::OnLateGrant(FastInstant now, const Sent& sent,
   const FencingToken token = reply.answer.token;
   // Another copy of the request has had the same grant.
   if (leases_.contains(token)) return;
+  // The same, and the connection of that copy has closed since. The agent
+  // releases the lock; a release from here could come before its validity ends.
+  const auto lost = cut_off_.find(token);
+  if (lost != cut_off_.end() && now < lost->second) return;
   const auto call = calls_.find(sent.number);
   // The copy at the present agent moves a portable grant there, and gets any
   // other if the agent is the same.

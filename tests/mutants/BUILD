@@ -952,6 +952,7 @@ mutants(
             "//engine/holder:lease_holder_leases.cc": [
                 "immovable_release_is_given_up",
                 "job_renews_rarely",
+                "late_copy_releases_a_lost_lock",
                 "release_of_a_job_is_given_up",
                 "thin_belief_from_the_reply",
             ],

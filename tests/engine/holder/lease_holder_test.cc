@@ -85,6 +85,23 @@ TEST_F(LeaseHolderTest, ALateCopyOfAnAcquireDoesNotReleaseTheGrant) {
   EXPECT_EQ(Count(kRelease), 0);
 }
 
+TEST_F(LeaseHolderTest, ALateCopyDoesNotReleaseALockThatIsLostButStillValid) {
+  greetings_[0].version = greetings_[1].version = 0;
+  is_local_ = true;
+  Ask(absl::Hours(1));
+  const Seen first = Last(kAcquire);
+  silent_.insert(first.link);
+  Pass(absl::Seconds(3));
+  ASSERT_EQ(agent(), 1);
+  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
+  Answer(Last(kCheck), {.answer = {.outcome = Outcome::kOk}, .belief = kLease});
+  ASSERT_NE(holder_.Find(token_), nullptr);
+  Disconnect();
+  ASSERT_EQ(holder_.Find(token_), nullptr);
+  Grant(first, kLease, /*is_portable=*/false);
+  EXPECT_EQ(Count(kRelease), 0);
+}
+
 TEST_F(LeaseHolderTest, ItStaysWithItsCluster) {
   greetings_[1].cluster_name = "another";
   Ask(absl::Hours(1));
