@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# Runs the README's two commands on the current commit in a new Debian root that
+# Runs the README's commands on the current commit in a new Debian root that
 # has only git. Needs root and debootstrap.
 #
 #   tests/fresh_debian.sh RELEASE [root|user]      RELEASE: bookworm or trixie
