@@ -213,7 +213,8 @@ class AccountTest(FolderTest):
         self.remove_during_a_run("once")
 
     def test_the_history_has_a_run_that_an_outage_has_ended(self) -> None:
-        self.agent = self.enterContext(Agent(PROGRAM, self.shared, "paused", "--state-dir="))
+        flags = ["--state-dir=", "--bootstrap"]
+        self.agent = self.enterContext(Agent(PROGRAM, self.shared, "paused", *flags))
         self.agent.await_grants()
         self.define("once --ttl 3s")
         self.start()

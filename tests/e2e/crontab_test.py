@@ -27,7 +27,8 @@ class CronTest(unittest.TestCase):
     def setUpClass(cls):
         # The path of a socket must be short.
         cls.shared = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(dir="/tmp")))
-        cls.agent = cls.enterClassContext(Agent(PROGRAM, cls.shared, "hub", "--state-dir="))
+        flags = ["--state-dir=", "--bootstrap"]
+        cls.agent = cls.enterClassContext(Agent(PROGRAM, cls.shared, "hub", *flags))
         cls.agent.await_grants()
 
     def setUp(self):

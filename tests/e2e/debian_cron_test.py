@@ -85,7 +85,7 @@ def prepare_machine():
 class DebianCronTest(unittest.TestCase):
     def test_jobs_see_only_the_differences_that_the_manual_lists(self):
         prepare_machine()
-        agent = self.enterContext(Agent(PROGRAM, RUN, "hub", "--state-dir="))
+        agent = self.enterContext(Agent(PROGRAM, RUN, "hub", "--state-dir=", "--bootstrap"))
         agent.await_grants()
         for words in ([RUN / "package/usr/sbin/cron", "-f"],
                       ["env", "--ignore-signal=PIPE", PROGRAM, "crontab", "/etc/cron.d",

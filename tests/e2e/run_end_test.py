@@ -101,7 +101,8 @@ class RunEndTest(unittest.TestCase):
     def setUp(self) -> None:
         # The path of a socket must be short.
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))
-        self.agent = self.enterContext(Agent(PROGRAM, self.home, "hub", "--state-dir="))
+        flags = ["--state-dir=", "--bootstrap"]
+        self.agent = self.enterContext(Agent(PROGRAM, self.home, "hub", *flags))
         self.agent.await_grants()
         for name, text in [("script", SCRIPT), ("worker", WORKER), ("keep", "")]:
             (self.home / name).write_text(text)

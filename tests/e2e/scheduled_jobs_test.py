@@ -28,7 +28,7 @@ class ScheduledJobsTest(unittest.TestCase):
     def setUpClass(cls):
         # The path of a socket must be short.
         cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(dir="/tmp")))
-        cls.near = cls.start("near")
+        cls.near = cls.start("near", "--bootstrap")
         cls.far = cls.start("far", join=cls.near)
 
     @classmethod

@@ -33,6 +33,8 @@ class ZonesTest(unittest.TestCase):
     def start(self, name, *flags):
         flags += ("--state-dir=", "--promote-after", "100ms", "--session-ttl", "1s")
         first = next(iter(self.agents.values()), None)
+        if not first:
+            flags += ("--bootstrap",)
         self.agents[name] = self.enterContext(Agent(PROGRAM, self.folder, name, *flags, join=first))
         self.agents[name].await_grants()
         return self.agents[name]

@@ -483,6 +483,7 @@ TEST(CoordinatorCreateTest, ASeedMayStartLast) {
   EXPECT_FALSE(early->Connect(absl::Milliseconds(20)).ok());
   CoordinatorOptions options = Member({port.ToString()});
   options.bind = port.ToString();
+  options.bootstrap = true;
   const auto seed = Coordinator::Create(std::move(options));
   ASSERT_TRUE(seed.ok()) << seed.status();
   EXPECT_TRUE(early->Connect(LongWait()).ok());
@@ -492,6 +493,7 @@ TEST(CoordinatorCreateTest, SpeaksIpv6) {
   SKIP_WITHOUT("ipv6");
   CoordinatorOptions options = Member({"[::1]:0"});
   options.bind = "[::1]:0";
+  options.bootstrap = true;
   const auto seed = Coordinator::Create(std::move(options));
   ASSERT_TRUE(seed.ok()) << seed.status();
   CoordinatorOptions joiner = Member({(*seed)->address().ToString()});
