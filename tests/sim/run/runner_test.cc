@@ -23,10 +23,6 @@
 namespace cachalot::sim {
 namespace {
 
-// Always the same seeds; commit_seeds_test runs others for each commit.
-constexpr uint64_t kGroups = 8;
-constexpr uint64_t kSeedsPerGroup = 10;
-
 // Shorter than a campaign's runs, so that many fit into a test that was built
 // without optimisation.
 absl::Duration HarmMax() { return absl::Seconds(5); }
@@ -45,26 +41,15 @@ struct SeededRun {
 };
 
 // Prints the command to replay it first, because the run may fail a CHECK.
-void RunAndExpectPass(uint64_t seed, absl::Duration harm_max) {
+RunResult RunAndExpectPass(uint64_t seed, absl::Duration harm_max) {
   std::cerr << "replay: tools/bazel run -c opt //tools:simulate -- --seed="
             << seed << " --harm=" << harm_max << " --trace\n";
-  const RunResult result = RunSeed(seed, {.harm_max = harm_max});
+  RunResult result = RunSeed(seed, {.harm_max = harm_max});
   EXPECT_FALSE(result.failed())
       << "seed " << seed << ": " << result.violation->sentence << " (step "
       << result.violation->step << ")";
+  return result;
 }
-
-// One group of seeds; Bazel's shards run different groups.
-class RunnerTest : public testing::TestWithParam<uint64_t> {};
-
-TEST_P(RunnerTest, EverySeedPasses) {
-  for (uint64_t i = 1; i <= kSeedsPerGroup; ++i) {
-    RunAndExpectPass(GetParam() * kSeedsPerGroup + i, HarmMax());
-  }
-}
-
-INSTANTIATE_TEST_SUITE_P(Seeds, RunnerTest,
-                         testing::Range(uint64_t{0}, kGroups));
 
 TEST(SeedsTest, OneSeedIsOneRun) {
   const RunResult once = RunSeed(7, {.harm_max = HarmMax()});
@@ -140,7 +125,8 @@ bool MayInject(const Plan& plan, Fault fault) {
 
 // A fault that no node notices tests nothing. If most runs are excused, or
 // hardly any lock is granted, the seeds prove little.
-TEST(SeedsTest, EveryFaultReachesTheNodes) {
+TEST(SeedsTest, EverySeedPassesAndEveryFaultReachesTheNodes) {
+  // Always the same seeds; commit_seeds_test runs others for each commit.
   constexpr uint64_t kSeeds = 80;
   constexpr uint64_t kSeedsMax = 3000;  // for what few plans have
   FaultCounts faults;
@@ -152,7 +138,8 @@ TEST(SeedsTest, EveryFaultReachesTheNodes) {
        seed <= kSeeds || (!missing.empty() && seed <= kSeedsMax); ++seed) {
     SeededRun run(seed);
     if (seed > kSeeds && !MayInject(run.plan, wanted)) continue;
-    const RunResult result = RunPlan(run.plan, &run.choices);
+    const RunResult result = seed <= kSeeds ? RunAndExpectPass(seed, HarmMax())
+                                            : RunPlan(run.plan, &run.choices);
     faults.Add(result.faults);
     if (seed <= kSeeds) {
       grants += result.grants;
