@@ -181,6 +181,7 @@ def a_write_without_a_reply_is_not_called_refused(world, hold):
     relay.is_down = True
     await_true("it is written", lambda: world.hub.state(world.key).get("value"))
     relay.cut()
+    world.end_turn()
     write.result("unknown", "ok")
 
 

@@ -236,6 +236,7 @@ def a_ticket_works_in_another_process_after_an_adoption_that_has_timed_out(world
     adoption = first.send("adopt", ticket=ticket)
     relay.await_trapped()
     relay.is_down = True
+    world.end_turn()
     adoption.result("unknown")
     relay.is_down = False
     relay.cut()
