@@ -69,7 +69,7 @@ std::optional<LossReason> MemberLeave::Await(const Custody& custody) {
 // The revocation keeps a grant from being renewed at another member. The
 // answers make room in the lane, and bring the next turn.
 void MemberLeave::OnTime(AgentCore& core) {
-  if (core.now.fast < deadline()) return;
+  if (!has_begun() || core.now.fast < pending_->by) return;
   auto& unrevoked = pending_->unrevoked;
   if (!std::exchange(pending_->has_revoked, true))
     unrevoked = pending_->awaited;
