@@ -77,29 +77,6 @@ absl::StatusOr<std::vector<MemberInfo>> FindMatches(
   return meant;
 }
 
-// A leader that has joined or restarted since a member failed does not list
-// that member, but the asking member may still know it, or know its vote.
-void AddFailedMembers(const std::vector<MemberInfo>& local,
-                      const AgentStatus& status,
-                      std::vector<MemberInfo>& members) {
-  const auto add = [&members](const MemberInfo& member) {
-    const auto is_same = [&](const MemberInfo& m) { return m.id == member.id; };
-    if (std::none_of(members.begin(), members.end(), is_same))
-      members.push_back(member);
-  };
-  for (const MemberInfo& member : local) {
-    if (member.state == MemberState::kFailed) add(member);
-  }
-  for (const Survival::Voter& voter : status.survival.voters) {
-    if (voter.is_alive || voter.name.empty()) continue;
-    add({.id = voter.id,
-         .name = voter.name,
-         .address = voter.address,
-         .state = MemberState::kFailed,
-         .role = MemberRole::kVoter});
-  }
-}
-
 // The leader lists a member that was down during its kick as failed, and
 // `local` as left. Such a member stays only if `who` means no other, so that a
 // kick can be repeated.
@@ -148,6 +125,29 @@ absl::StatusOr<MemberInfo> FindMemberToKick(
       ListOf(*meant, "`cachalot kick ", "`")));
 }
 
+void AddUnlistedMembers(const std::vector<MemberInfo>& local,
+                        const Survival& survival,
+                        std::vector<MemberInfo>& members) {
+  const auto add = [&members](const MemberInfo& member) {
+    const auto is_same = [&](const MemberInfo& m) { return m.id == member.id; };
+    if (std::none_of(members.begin(), members.end(), is_same))
+      members.push_back(member);
+  };
+  for (const MemberInfo& member : local) {
+    if (member.state == MemberState::kFailed) add(member);
+  }
+  // Just after a restart, a voter that has never answered still passes as
+  // alive.
+  for (const Survival::Voter& voter : survival.voters) {
+    if (voter.name.empty()) continue;
+    add({.id = voter.id,
+         .name = voter.name,
+         .address = voter.address,
+         .state = voter.is_alive ? MemberState::kSuspect : MemberState::kFailed,
+         .role = MemberRole::kVoter});
+  }
+}
+
 void TransferLeader(LockService& service, std::string who,
                     LockService::AnswerCallback done) {
   service.Ask(
@@ -178,7 +178,7 @@ void KickMember(LockService& service, std::string who,
         if (list.outcome != Outcome::kOk) return done(std::move(list));
         const AgentStatus status = service.Status();
         const Answer local = service.driver().ReadLocally(ListMembersRequest());
-        AddFailedMembers(local.members, status, list.members);
+        AddUnlistedMembers(local.members, status.survival, list.members);
         DropKickedMembers(local.members, who, list.members);
         const absl::StatusOr<MemberInfo> member =
             FindMemberToKick(list.members, who);

@@ -34,6 +34,13 @@ absl::StatusOr<MemberInfo> FindMember(const std::vector<MemberInfo>& members,
 absl::StatusOr<MemberInfo> FindMemberToKick(
     const std::vector<MemberInfo>& members, absl::string_view who);
 
+// Adds to the leader's `members` those that only the asking member knows: the
+// failed ones of `local`, and the voters. A leader that has joined or restarted
+// since a member failed does not list that member.
+void AddUnlistedMembers(const std::vector<MemberInfo>& local,
+                        const Survival& survival,
+                        std::vector<MemberInfo>& members);
+
 // On the driver's thread, as all calls of LockService. The answers are those of
 // TransferLeaderRequest and KickRequest, and kRefused with a reason.
 

@@ -47,6 +47,20 @@ TEST(FindMemberTest, ByNameByIdAndByTheBeginningThatIsPrinted) {
   }
 }
 
+TEST(FindMemberTest, AVoterThatTheLeaderDoesNotListMakesItsNameAmbiguous) {
+  const MemberInfo old = MemberOf(1, "n1");
+  for (const bool passes_as_alive : {false, true}) {
+    Survival survival;
+    survival.voters = {
+        {.id = old.id, .name = old.name, .is_alive = passes_as_alive}};
+    std::vector<MemberInfo> members = {MemberOf(2, "n1")};
+    AddUnlistedMembers({}, survival, members);
+    EXPECT_THAT(FindMemberToKick(members, "n1").status().message(),
+                HasSubstr(old.id.ToString()))
+        << passes_as_alive;
+  }
+}
+
 // A process that was restarted has the name of the one before, which has failed
 // but may still vote.
 TEST(FindMemberTest, TheDeadCountWhileTheyVoteOrIfNobodyElseIsMeant) {
