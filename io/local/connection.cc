@@ -292,7 +292,10 @@ void LocalServer::Connection::Reply(LocalReply&& reply) {
 void LocalServer::Connection::Reply(AgentReply&& reply) {
   if (is_closed_ || translator_ != nullptr ||
       writer_.bytes() > kUnreadResultBytesMax) {
-    return Reply(LocalReply{std::move(reply)});
+    // With braces, g++ would clear the kilobytes of the absent status.
+    LocalReply whole;
+    static_cast<AgentReply&>(whole) = std::move(reply);
+    return Reply(std::move(whole));
   }
   --in_flight_;
   EncodeLocal(reply, [this](absl::string_view bytes) { writer_.Copy(bytes); });

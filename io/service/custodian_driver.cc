@@ -57,7 +57,7 @@ void CustodianDriver::Step(AgentEvent&& event) {
                            std::move(spare_));
   for (AgentAction& action : actions) CarryOut(action);
   spare_ = std::move(actions);
-  DeliverToEmbedder();
+  if (!undelivered_.empty()) DeliverToEmbedder();
 }
 
 void CustodianDriver::StepInTurn(AgentEvent&& event) {
