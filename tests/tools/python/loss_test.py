@@ -11,6 +11,7 @@ from unittest import mock
 
 import cachalot
 import cachalot.testing
+from cachalot import _aside, _watch
 from tests.released.survey import PATIENCE_S, await_true
 from tests.tools.python.agents import AgentTest, in_background
 
@@ -56,6 +57,13 @@ class LossTest(AgentTest):
                 in_background(self.cluster.revoke, self.key, "enough")
                 await_true("the interrupt", lambda: False)
         self.assertIn("is lost", logs.output[0])
+
+    def test_a_thread_of_the_log_gets_no_interrupt_of_its_creator(self):
+        for _ in range(100):
+            has_run = threading.Event()
+            _aside.Aside().run(has_run.set)
+            _watch._raise_in(threading.get_ident(), None)
+            self.assertTrue(has_run.wait(PATIENCE_S))
 
     def test_a_close_sets_the_event_and_a_release_does_not(self):
         with self.assertNoLogs("cachalot"):

@@ -9,7 +9,6 @@ from typing import Callable
 from cachalot import _unpatched
 
 _INTERVAL = 0.05  # seconds
-_START_PATIENCE = 1.0
 
 
 def add(look: Callable[[], bool]) -> None:
@@ -27,16 +26,11 @@ class _Repeater:
     def __init__(self) -> None:
         self.looks: set[Callable[[], bool]] = set()
         self.bell = _unpatched.allocate_lock()
-        self._started = _unpatched.allocate_lock()
 
     def start(self) -> None:
-        self._started.acquire()
-        _unpatched.start_thread(self._run, ())
-        # Before Python 3.12, a thread that has not run yet gets the interrupts of its creator.
-        self._started.acquire(timeout=_START_PATIENCE)
+        _unpatched.start_thread_and_wait(self._run)
 
     def _run(self) -> None:
-        self._started.release()
         pause = _unpatched.allocate_lock()  # Tests and gevent replace time.sleep().
         pause.acquire()
         while self.bell.acquire():
