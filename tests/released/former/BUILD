@@ -1,4 +1,4 @@
-load("//tests:stages.bzl", "SECOND_STAGE")
+load("//tests:stages.bzl", "ALONE", "SECOND_STAGE")
 
 SOURCES = glob(["*.py"]) + [
     "left_out.toml",
@@ -7,24 +7,32 @@ SOURCES = glob(["*.py"]) + [
     "//tests/released:survey.py",
 ]
 
+PARTS = {
+    "commands": ["no-sandbox"],  # which has only one user
+    "cpp": [],
+    "go": [],
+    "java": [],
+    "node": ["requires-network"],
+    "python": [],
+}
+
 # The tests of the latest release. They read the checkout and its history, so they are not cached.
 [sh_test(
-    name = part + "_test",
+    name = part + suffix,
     size = "large",
     srcs = ["former_test.sh"],
-    args = [part],
+    args = [
+        part,
+        "--alone=yes" if alone else "--alone=no",
+    ],
     data = SOURCES + [
         "//:WORKSPACE",
         "//tools/install",
     ],
-    tags = SECOND_STAGE + ["external"] + tags,
-) for part, tags in [
-    ("commands", ["no-sandbox"]),  # which has only one user
-    ("cpp", []),
-    ("go", []),
-    ("java", []),
-    ("node", ["requires-network"]),
-    ("python", []),
+    tags = SECOND_STAGE + ["external"] + tags + alone,
+) for part, tags in PARTS.items() for suffix, alone in [
+    ("_test", []),
+    ("_conformance_test", ALONE),
 ]]
 
 sh_test(

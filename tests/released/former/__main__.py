@@ -25,6 +25,9 @@ def parse_options():
     parser.add_argument("--release", choices=COMMITS, default=list(COMMITS)[-1])
     parser.add_argument("--prefix", type=pathlib.Path, help="an installation of this checkout")
     parser.add_argument("--only", default="", metavar="TEXT", help="tests with TEXT in their name")
+    parser.add_argument(
+        "--alone", choices=["yes", "no"], help="only the tests that need an idle machine, or not"
+    )
     parser.add_argument("--all", action="store_true", help="also tests whose files are unchanged")
     return parser.parse_args()
 
@@ -41,6 +44,8 @@ def choose(tree, left_out, options):
     parts = {name: part(tree) for name, part in PARTS.items()}
     left_out.check_names({test.name for tests in parts.values() for test in tests})
     tests = [test for part in options.parts for test in parts[part] if options.only in test.name]
+    if options.alone:
+        tests = [test for test in tests if test.runs_alone == (options.alone == "yes")]
     if not tests:
         raise Failure("the release has no such test")
     chosen = []

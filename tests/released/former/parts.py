@@ -47,6 +47,8 @@ class Test:
     files: list[str]  # Patterns for the test's own file and those of its helpers.
     format: Format
     run: Callable  # Takes all tests that will run, and returns the exit code and the output.
+    # It keeps short leases in dozens of processes, so no other test may run beside it.
+    runs_alone: bool = False
 
 
 def each_file(tree, patterns, helpers, format, run):
@@ -66,7 +68,8 @@ def conformance(tree, file, helpers, make_adapter):
     if not tree.find(file):
         return []
     files = [file, *helpers, "tests/conformance/*.py", "tests/released/survey.py"]
-    tests = [Test(file, files, RULES, functools.partial(run, ["--cachalot", tree.program], []))]
+    with_agents = functools.partial(run, ["--cachalot", tree.program], [])
+    tests = [Test(file, files, RULES, with_agents, runs_alone=True)]
     if "--double" in (tree.top / file).read_text():
         double = functools.partial(run, ["--double"], ["--double"])
         tests.append(Test(f"{file} --double", files, RULES, double))
