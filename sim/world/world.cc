@@ -198,6 +198,16 @@ void World::Crash(HostId id) {
   network_.Crash(now_, HostAddress(id));
 }
 
+void World::Quit(HostId id) {
+  Host& host = At(id);
+  CHECK(host.node.has_value()) << HostName(id) << " does not run";
+  host.is_paused = false;
+  read_at_ = now_;
+  StepBatch(id, Read(id), host.inbox.size());
+  Step(id, Read(id), TurnEnded{});
+  Exit(id);
+}
+
 void World::CrashDisk(HostId id) {
   Host& host = At(id);
   const bool was_saving = host.disk.orders_open() > 0;
@@ -689,7 +699,7 @@ void World::Perform(HostId id, const Action& action) {
           },
           [&](const LeaveCompleted& completed) {
             notices_.push_back({id, completed});
-            host.has_exited = true;
+            host.has_exited = !host.options.outlives_leave;
           },
           [](const AnnounceSession&) {},
           [&](const LeaveRefused&) {
@@ -752,6 +762,15 @@ void World::NoteIntervention(absl::string_view what) {
   trace_.Line(now_, "** *", what);
   for (Watcher* listener : listeners_)
     listener->Intervened(*this, HostId(), what);
+}
+
+void World::Annotate(HostId id, absl::string_view text, bool is_failure) {
+  hash_.Add(static_cast<uint64_t>(now_.nanoseconds()));
+  hash_.Add(id.value());
+  hash_.Add(text);
+  trace_.Line(now_, id == HostId() ? "** #" : HostName(id) + " #", text);
+  for (Watcher* listener : listeners_)
+    listener->Annotated(*this, id, text, is_failure);
 }
 
 void World::NoteDecision(HostId id, absl::string_view decision) {

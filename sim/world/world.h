@@ -62,6 +62,8 @@ struct HostOptions {
   // By how much its wall clock is ahead. Nothing: it shows anything at each
   // start.
   std::optional<absl::Duration> wall_error = absl::ZeroDuration();
+  // Its process goes on after its node has left, until World::Quit().
+  bool outlives_leave = false;
 };
 
 struct WorldOptions {
@@ -121,6 +123,9 @@ class Watcher {
   // Something was done to a machine, such as a crash or a pause; to the whole
   // world, if the HostId is HostId().
   virtual void Intervened(const World&, HostId, absl::string_view) {}
+  // See World::Annotate().
+  virtual void Annotated(const World&, HostId, absl::string_view,
+                         bool /*is_failure*/) {}
 };
 
 // What stands between the program in each process and its node. ClientWorld
@@ -150,8 +155,8 @@ class World {
   World& operator=(const World&) = delete;
   ~World();
 
-  // Not owned; outlives the world. `listens`: also call Stepping(), Noted() and
-  // Intervened().
+  // Not owned; outlives the world. `listens`: also call Stepping(), Noted(),
+  // Intervened() and Annotated().
   void AddWatcher(Watcher* watcher, bool listens = false);
 
   // --- Machines and processes ------------------------------------------------
@@ -161,6 +166,8 @@ class World {
   void Start(HostId host);
   // SIGKILL. REQUIRES: a process runs there.
   void Crash(HostId host);
+  // The process handles what has arrived, and exits. REQUIRES: it runs.
+  void Quit(HostId host);
   // SIGSTOP and SIGCONT.
   void Pause(HostId host);
   void Resume(HostId host);
@@ -208,6 +215,9 @@ class World {
   NodeOptions& node_options(HostId host);
   // Writes into the trace, and tells watchers, what was done to the world.
   void NoteIntervention(absl::string_view what);
+  // The same for what the program on `host` says, or the test if it is
+  // HostId(). The text is part of hash().
+  void Annotate(HostId host, absl::string_view text, bool is_failure = false);
 
   // --- Callers ---------------------------------------------------------------
 
@@ -228,6 +238,8 @@ class World {
   void Dissolve(HostId host, ClusterId into) {
     Enqueue(host, DissolutionOrdered{into});
   }
+  // Any event, for the next turn. Within a step, only if that is TurnEnded.
+  void Enqueue(HostId host, Event event);
   // The name service has answered.
   void ResolveSeeds(HostId host, const SeedsResolved& seeds) {
     Enqueue(host, seeds);
@@ -364,7 +376,6 @@ class World {
   // Returns false if the turn is delayed.
   bool BeginTurn(const TurnDue& due, Now* now, size_t* batch);
   void StepBatch(HostId host, const Now& now, size_t batch);
-  void Enqueue(HostId host, Event event);
   void PlanTurn(HostId host);
   void ArmWake(HostId host);
   void Step(HostId host, const Now& now, const Event& event);
