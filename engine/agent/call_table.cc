@@ -139,6 +139,7 @@ void CallTable::OnTime(FastInstant now, AgentOutbox& outbox) {
     Withdraw(detached_.begin()->second, outbox);
   }
   for (Lane* const lane : {&upkeep_lane_, &read_lane_}) {
+    if (!lane->has_queue()) continue;
     while (std::optional<RequestSubmitted> next = lane->OpenNext()) {
       const auto call = calls_.find(next->request);
       if (call == calls_.end()) {
@@ -149,7 +150,8 @@ void CallTable::OnTime(FastInstant now, AgentOutbox& outbox) {
       outbox.Submit(next->request, std::move(next->body));
     }
   }
-  if (!upkeep_lane_.has_queue() && !read_lane_.has_queue()) queue_ends_.clear();
+  const bool has_queue = upkeep_lane_.has_queue() || read_lane_.has_queue();
+  if (!has_queue && !queue_ends_.empty()) queue_ends_.clear();
 }
 
 FastInstant CallTable::NextDeadline() const {

@@ -15,13 +15,13 @@ namespace {
 // is not a retry: it must not be answered with the earlier grant.
 uint64_t AttemptOf(const Demand& demand, const std::vector<KeyDemand>& also,
                    const std::string& idempotency_key) {
-  std::string identity = absl::StrCat(Describe(demand), ":");
+  std::string others;
   for (const KeyDemand& other : also) {
-    absl::StrAppend(&identity, Checksum(other.key), " ", Describe(other.demand),
+    absl::StrAppend(&others, Checksum(other.key), " ", Describe(other.demand),
                     ":");
   }
-  absl::StrAppend(&identity, ":", idempotency_key);
-  return Checksum(identity);
+  return Checksum(
+      absl::StrCat(Describe(demand), ":", others, ":", idempotency_key));
 }
 
 }  // namespace

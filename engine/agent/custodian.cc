@@ -20,13 +20,13 @@ Custodian& Custodian::operator=(Custodian&& other) noexcept = default;
 Custodian::~Custodian() = default;
 
 AgentActions Custodian::Step(const Now& now, AgentEvent&& event,
-                             AgentActions spare) {
+                             AgentActions&& spare) {
   core_.now = now;
   spare.clear();
   core_.outbox.Swap(spare);
   std::visit([this](auto& what) { this->On(what); }, event);
   core_.outbox.Swap(spare);
-  return spare;
+  return std::move(spare);
 }
 
 // --- Clients -----------------------------------------------------------------
@@ -255,11 +255,11 @@ Deadline Custodian::NextDeadline() const {
   const Deadline grants = core_.grants.NextDeadline();
   const Deadline leave = keeper_.leave().NextDeadline(core_, last_turn_);
   Deadline next;
-  next.slow = std::min(
-      {grants.slow, leave.slow, core_.clients.NextSweep(last_turn_.slow)});
-  next.fast = std::min({grants.fast, leave.fast, core_.board.NextDeadline(),
-                        core_.calls.NextDeadline(), waits_.NextDeadline(),
-                        keeper_.lapsed().NextDue(last_turn_.fast)});
+  next.slow = Earliest(grants.slow, leave.slow,
+                       core_.clients.NextSweep(last_turn_.slow));
+  next.fast = Earliest(grants.fast, leave.fast, core_.board.NextDeadline(),
+                       core_.calls.NextDeadline(), waits_.NextDeadline(),
+                       keeper_.lapsed().NextDue(last_turn_.fast));
   if (keeper_.leases().has_ended()) next.fast = last_turn_.fast;
   return next;
 }

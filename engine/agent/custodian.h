@@ -36,7 +36,7 @@ class Custodian {
   // read after the requests so far have arrived. A driver may pass the result
   // of an earlier step as `spare`, whose memory is then used again.
   [[nodiscard]] AgentActions Step(const Now& now, AgentEvent&& event,
-                                  AgentActions spare = {});
+                                  AgentActions&& spare = {});
   // Replaces the secrets in `event` by digests, as Step() does first. A
   // recorder calls it before it writes the event, so that no record has a
   // secret.

@@ -224,7 +224,7 @@ void CustodyTable::ExpireAt(Custody& custody, FastInstant at) {
 }
 
 Custody* CustodyTable::TakeExpired(FastInstant now) {
-  if (expiries_.empty() || expiries_.begin()->first > now) return nullptr;
+  if (!HasExpired(now)) return nullptr;
   Custody* const custody = Find(expiries_.begin()->second);
   ExpireAt(*custody, FastInstant::Never());
   return custody;

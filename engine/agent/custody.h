@@ -178,6 +178,9 @@ class CustodyTable {
   void ExpireAt(Custody& custody, FastInstant at);
   // Null if none is due. Cancels its timer.
   Custody* TakeExpired(FastInstant now);
+  bool HasExpired(FastInstant now) const {
+    return !expiries_.empty() && expiries_.begin()->first <= now;
+  }
   Custody* TakeRenewalDue(FastInstant now);
   Custody* TakeReleaseDue(SlowInstant now);
   Deadline NextDeadline() const;

@@ -320,6 +320,7 @@ void GrantKeeper::GiveBack(AgentCore& core, FencingToken token) {
 }
 
 void GrantKeeper::SettleLeases(AgentCore& core) {
+  if (!leases_.has_ended() && !core.grants.HasExpired(core.now.fast)) return;
   size_t room = core.options.limits.grants_per_turn;
   while (const std::optional<GrantNews> news = leases_.SettleEnded(core, room))
     Learn(core, news);

@@ -14,9 +14,11 @@ absl::Duration ClientCore::FirstRetry() const {
 }
 
 void ClientCore::NoteRoundTrip(absl::Duration sample) {
-  // In nanoseconds, because dividing a Duration takes 128 bits.
+  // In nanoseconds, because dividing a Duration takes 128 bits, and so does
+  // converting a negative one.
+  const int64_t estimate = absl::ToInt64Nanoseconds(round_trip);
   round_trip +=
-      absl::Nanoseconds(absl::ToInt64Nanoseconds(sample - round_trip) / 8);
+      absl::Nanoseconds((absl::ToInt64Nanoseconds(sample) - estimate) / 8);
 }
 
 Answer& ClientCore::Respond(RequestId request, Outcome outcome,

@@ -295,8 +295,8 @@ void Node::NoteStall(absl::Duration lateness) {
 }
 
 FastInstant Node::FindFastDeadline() const {
-  return std::min({core_.client.NextDeadline(), orders_.NextDeadline(),
-                   roll_call_.NextDeadline()});
+  return Earliest(core_.client.NextDeadline(), orders_.NextDeadline(),
+                  roll_call_.NextDeadline());
 }
 
 Deadline Node::FindDeadline() const {
@@ -306,26 +306,17 @@ Deadline Node::FindDeadline() const {
     return deadline;
   }
   deadline.fast = FindFastDeadline();
-  deadline.slow = std::min({core_.membership.NextDeadline(),
-                            core_.consensus.NextDeadline(),
-                            core_.replica.NextDeadline(),
-                            core_.turn.next,
-                            flush_by_,
-                            duties_.NextDeadline(core_),
-                            monitor_.majority().NextDeadline(),
-                            read_queue_.watches().NextDeadline(),
-                            admin_.NextDeadline(),
-                            router_.NextDeadline(core_),
-                            resolver_.NextDeadline(core_),
-                            metadata_.NextDeadline(core_),
-                            departure_.NextDeadline(core_),
-                            bootstrap_.NextDeadline(core_),
-                            recovery_.NextDeadline(),
-                            restore_.NextDeadline(),
-                            steady_.NextDeadline(core_),
-                            survey_.NextDeadline(),
-                            return_check_.NextDeadline(),
-                            wait_report_.NextDeadline()});
+  deadline.slow =
+      Earliest(core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
+               core_.replica.NextDeadline(), core_.turn.next, flush_by_,
+               duties_.NextDeadline(core_), monitor_.majority().NextDeadline(),
+               read_queue_.watches().NextDeadline(), admin_.NextDeadline(),
+               router_.NextDeadline(core_), resolver_.NextDeadline(core_),
+               metadata_.NextDeadline(core_), departure_.NextDeadline(core_),
+               bootstrap_.NextDeadline(core_), recovery_.NextDeadline(),
+               restore_.NextDeadline(), steady_.NextDeadline(core_),
+               survey_.NextDeadline(), return_check_.NextDeadline(),
+               wait_report_.NextDeadline());
   return deadline;
 }
 

@@ -79,6 +79,13 @@ using SlowInstant = BasicInstant<struct SlowClock>;
 // suspended: a holder that gives up early is safe.
 using FastInstant = BasicInstant<struct FastClock>;
 
+// As std::min({...}), without its array and its loop.
+template <typename Instant, typename... Others>
+constexpr Instant Earliest(Instant first, Others... others) {
+  ((first = others < first ? others : first), ...);
+  return first;
+}
+
 // One look at both clocks.
 struct Now {
   SlowInstant slow;

@@ -49,6 +49,7 @@ bool TaskQueue::Run(const ForkGuard& fork_guard) {
   {
     const std::lock_guard lock(mutex_);
     is_asleep_ = false;
+    if (tasks_.empty() && !is_stopping_) return true;
     size_t count = std::min(tasks_.size(), kTasksPerTurnMax);
     if (is_stopping_) {
       count = tasks_.size();

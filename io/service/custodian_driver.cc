@@ -56,7 +56,8 @@ void CustodianDriver::Step(AgentEvent&& event) {
           : recorder->Step(custodian_, now_, std::move(event),
                            std::move(spare_));
   for (AgentAction& action : actions) CarryOut(action);
-  spare_ = std::move(actions);
+  // The step has emptied it, and an assignment would destroy two lists.
+  spare_.swap(actions);  // NOLINT(bugprone-use-after-move)
   if (!undelivered_.empty()) DeliverToEmbedder();
 }
 
