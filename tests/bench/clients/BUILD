@@ -14,3 +14,16 @@ sh_binary(
         "//tools/python",
     ],
 )
+
+# For tests/engine/budget/compare_instructions.sh.
+cc_binary(
+    name = "pairs",
+    testonly = True,
+    srcs = ["pairs.cc"],
+    deps = [
+        "//io/api",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+    ],
+)

@@ -1,11 +1,14 @@
 #!/bin/bash
 #
-# Counts the instructions that the engine takes for a lock and its release, in
-# two revisions. Needs valgrind. Fails if the second takes over 2 % more.
+# Counts the instructions for a lock and its release in two revisions: those of
+# the nodes with 1 and 256 clients, and those of a whole agent with one C++
+# client. Needs valgrind and an idle machine. Fails if the second revision takes
+# over 2 % more.
 #
 #   tests/engine/budget/compare_instructions.sh BEFORE [AFTER]     AFTER: HEAD
 
 set -euo pipefail
+shopt -s inherit_errexit
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 
 if (($# < 1 || $# > 2)); then
@@ -18,20 +21,35 @@ scratch="$(mktemp -d)"
 trap 'rm -rf "${scratch}"' EXIT
 git clone --quiet --shared . "${scratch}/tree"
 
+# build COMMIT NAME [CLIENT]
 build() {
   git -C "${scratch}/tree" checkout --quiet --detach "$1"
   (
     cd "${scratch}/tree"
-    tools/bazel --batch --output_base="${scratch}/out" build -c opt //tests/engine/budget:pairs
+    tools/bazel --batch --output_base="${scratch}/out" build -c opt \
+      //tests/engine/budget:pairs //tools:cachalot "${@:3}"
     cp bazel-bin/tests/engine/budget/pairs "${scratch}/$2"
+    cp bazel-bin/tools/cachalot "${scratch}/$2_agent"
+    (($# == 2)) || cp bazel-bin/tests/bench/clients/pairs "${scratch}/client"
     chmod -R u+w "${scratch}/out"
   )
 }
 
-# count PROGRAM CLIENTS PAIRS
+# count NAME CLIENTS PAIRS
 count() {
-  valgrind --quiet --tool=callgrind --toggle-collect='cachalot::Node::Step(*' \
-    --callgrind-out-file="${scratch}/counts" "${scratch}/$1" "$2" "$(($3 / $2))" >/dev/null
+  local valgrind=(valgrind --quiet --tool=callgrind --callgrind-out-file="${scratch}/counts")
+  if [[ "$2" == agent ]]; then
+    "${valgrind[@]}" "${scratch}/$1_agent" agent --bind=127.0.0.1:0 --bootstrap --state-dir= \
+      --socket="${scratch}/socket" --no-busy-poll 2>/dev/null &
+    local agent=$! status=0
+    "${scratch}/client" "${scratch}/socket" "$3" || status=$?
+    kill "${agent}"
+    wait "${agent}"
+    ((status == 0)) || exit "${status}"
+  else
+    "${valgrind[@]}" --toggle-collect='cachalot::Node::Step(*' \
+      "${scratch}/$1" "$2" "$(($3 / $2))" >/dev/null
+  fi
   sed -n 's/^totals: //p' "${scratch}/counts"
 }
 
@@ -44,13 +62,13 @@ per_pair() {
 }
 
 build "${before}" before
-build "${after}" after
+build "${after}" after //tests/bench/clients:pairs
 status=0
 printf '%7s %8s %8s\n' clients before after
-for clients in 1 256; do
+for clients in 1 256 agent; do
   old="$(per_pair before "${clients}")"
   new="$(per_pair after "${clients}")"
-  printf '%7d %8d %8d\n' "${clients}" "${old}" "${new}"
+  printf '%7s %8d %8d\n' "${clients}" "${old}" "${new}"
   ((100 * new <= 102 * old)) || status=1
 done
 exit "${status}"
