@@ -2,7 +2,10 @@ load("//tools/build:room.bzl", "room")
 
 room(
     name = "report",
-    exclude = ["record.*"],
+    exclude = [
+        "record.*",
+        "recorder.*",
+    ],
     deps = [
         ":record",
         "//engine/types",
@@ -10,6 +13,17 @@ room(
         "//sim/world",
         "//sim/world:describe",
         "@nlohmann_json//:json",
+    ],
+)
+
+# Separate, because a World can be recorded without a plan and its runner.
+room(
+    name = "recorder",
+    srcs = ["recorder.cc"],
+    hdrs = ["recorder.h"],
+    deps = [
+        ":record",
+        "//sim/world",
     ],
 )
 

@@ -144,6 +144,13 @@ void RecordBuilder::Intervened(const Scene& scene, HostId host,
   UpdateCutsAndPauses(scene, what);
 }
 
+void RecordBuilder::Annotated(const Scene& scene, HostId host,
+                              absl::string_view text, bool is_failure) {
+  recording_.notes.push_back(
+      {scene.now(), host, std::string(text), is_failure});
+  UpdateCutsAndPauses(scene, "");
+}
+
 void RecordBuilder::UpdateCutsAndPauses(const Scene& scene,
                                         absl::string_view why) {
   recording_.host_count = scene.host_count();

@@ -131,6 +131,15 @@ struct InterventionRecord {
   std::string text;
 };
 
+// What the program on a machine said; what the test said, if `host` is
+// HostId(). See World::Annotate().
+struct NoteRecord {
+  RealInstant at;
+  HostId host;
+  std::string text;
+  bool is_failure = false;
+};
+
 enum class RunVerdict : uint8_t { kPassed, kExcused, kFailed };
 
 // The summary at the top of the page.
@@ -161,6 +170,7 @@ struct Recording {
   std::vector<BeliefRecord> beliefs;
   std::vector<WaitSpan> waits;
   std::vector<InterventionRecord> interventions;
+  std::vector<NoteRecord> notes;
   // The short ids of nodes in decisions ("32b7d302"), and where each ran.
   std::vector<std::pair<std::string, HostId>> names;
 };
@@ -199,6 +209,8 @@ class RecordBuilder {
                const Actions& actions);
   void Noted(absl::string_view decision);
   void Intervened(const Scene& scene, HostId host, absl::string_view what);
+  void Annotated(const Scene& scene, HostId host, absl::string_view text,
+                 bool is_failure);
 
   // What was recorded so far; a step that has not returned is the last. The
   // caller sets the heading.

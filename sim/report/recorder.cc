@@ -58,4 +58,9 @@ void Recorder::Intervened(const World& world, HostId host,
   builder_.Intervened(WorldScene(world), host, what);
 }
 
+void Recorder::Annotated(const World& world, HostId host,
+                         absl::string_view text, bool is_failure) {
+  builder_.Annotated(WorldScene(world), host, text, is_failure);
+}
+
 }  // namespace cachalot::sim

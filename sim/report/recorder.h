@@ -17,6 +17,8 @@ class Recorder : public Watcher {
                const Actions& actions) override;
   void Intervened(const World& world, HostId host,
                   absl::string_view what) override;
+  void Annotated(const World& world, HostId host, absl::string_view text,
+                 bool is_failure) override;
   void Noted(const World&, HostId, absl::string_view decision) override {
     builder_.Noted(decision);
   }

@@ -84,6 +84,21 @@ TEST_F(RecordTest, EachDeliveredMessageIsReceivedOnceByItsTarget) {
   }
 }
 
+TEST_F(RecordTest, NotesAreKeptAndTheRunLastsUntilTheLast) {
+  Begin();
+  const RealInstant first = world_->now();
+  world_->Annotate(HostId(2), "read 7");
+  RunFor(absl::Nanoseconds(1));
+  world_->Annotate(HostId(), "an update was lost", /*is_failure=*/true);
+  const Recording run = recorder_.Take();
+  EXPECT_THAT(
+      run.notes,
+      ElementsAre(testing::FieldsAre(first, HostId(2), "read 7", false),
+                  testing::FieldsAre(world_->now(), HostId(),
+                                     "an update was lost", true)));
+  EXPECT_EQ(run.end, world_->now());
+}
+
 TEST_F(RecordTest, LostDatagramsAreNeverReceived) {
   NetworkOptions network;
   network.loss = Rate::Percent(100);

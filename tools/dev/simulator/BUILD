@@ -13,6 +13,7 @@ room(
         "//sim/report",
         "//sim/report/page",
         "//sim/report:record",
+        "//sim/report:recorder",
         "//sim/run",
         "//sim/world",
         "//sim/world:describe",
