@@ -12,6 +12,9 @@ Heading HeadingOf(const Plan& plan, const RunResult& result) {
   heading.title =
       plan.seed == 0 ? "A choice log" : absl::StrCat("Seed ", plan.seed);
   heading.plan = plan.Describe();
+  if (!plan.judge.clocks_in_bound) {
+    heading.overlap_excuse = "clocks do not keep their bound";
+  }
   if (result.violation.has_value()) {
     const Violation& violation = *result.violation;
     heading.verdict = RunVerdict::kFailed;

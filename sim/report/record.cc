@@ -128,8 +128,8 @@ void RecordBuilder::Stopping(const Scene& scene, HostId host) {
   if (process.pause.has_value()) {
     recording_.pauses[*process.pause].span.end = now;
   }
-  for (const auto& [request, belief] : process.beliefs) {
-    EndBelief(scene, belief, "its process is gone");
+  for (const auto& [request, beliefs] : process.beliefs) {
+    EndBeliefs(scene, beliefs, "its process is gone");
   }
   for (const auto& [request, wait] : process.waits) {
     recording_.waits[wait].span.end = now;
@@ -263,32 +263,34 @@ void RecordBuilder::NoteHolds(const Scene& scene, HostId host) {
   cluster.applied = node.consensus().applied();
 
   std::vector<HoldSpan>& holds = recording_.holds;
-  absl::btree_map<std::string, size_t> still;
+  std::map<Hold, size_t> still;
   for (LockInfo& lock : AllLocks(node.table())) {
     if (lock.token.IsNone()) continue;
-    const std::string token = lock.token.ToString();
-    const auto held = cluster.holds.find(token);
+    const Hold hold(lock.key, lock.token, lock.holder.node);
+    const auto held = cluster.holds.find(hold);
     if (held != cluster.holds.end()) {
-      still[token] = held->second;
+      still[hold] = held->second;
       continue;
     }
     const auto holder = hosts_of_.find(lock.holder.node);
-    still[token] = holds.size();
+    still[hold] = holds.size();
     holds.push_back({{scene.now()},
                      std::move(lock.key),
                      cluster.number,
                      holder == hosts_of_.end() ? HostId() : holder->second,
-                     token});
+                     lock.token.ToString(),
+                     lock.demand});
   }
-  for (const auto& [token, index] : cluster.holds) {
-    if (!still.contains(token)) holds[index].span.end = scene.now();
+  for (const auto& [hold, index] : cluster.holds) {
+    if (!still.contains(hold)) holds[index].span.end = scene.now();
   }
   cluster.holds = std::move(still);
 }
 
 void RecordBuilder::NoteBeliefs(const Scene& scene, HostId host,
                                 const Actions& actions) {
-  absl::btree_map<RequestId, size_t>& open = processes_.at(host).beliefs;
+  Process& process = processes_.at(host);
+  auto& open = process.beliefs;
   absl::btree_set<RequestId> still;
   for (const Client::Held& held : scene.node(host)->client().held()) {
     still.insert(held.request);
@@ -299,7 +301,8 @@ void RecordBuilder::NoteBeliefs(const Scene& scene, HostId host,
       ++belief;
       continue;
     }
-    EndBelief(scene, belief->second, LossOf(belief->first, actions));
+    EndBeliefs(scene, belief->second, LossOf(belief->first, actions));
+    process.acquires.erase(belief->first);
     belief = open.erase(belief);
   }
 }
@@ -308,32 +311,58 @@ void RecordBuilder::NoteBeliefs(const Scene& scene, HostId host,
 // its belief has ended, but by its clock it has.
 void RecordBuilder::NoteBelief(const Scene& scene, HostId host,
                                const Client::Held& held) {
-  const RealInstant until = scene.When(host, held.belief_end);
+  std::vector<BeliefRecord>& beliefs = recording_.beliefs;
+  std::vector<size_t>& open = processes_.at(host).beliefs[held.request];
   const bool is_suspect = held.belief == Belief::kSuspect;
-  absl::btree_map<RequestId, size_t>& open = processes_.at(host).beliefs;
-  const auto found = open.find(held.request);
-  if (found != open.end()) {
-    BeliefRecord& last = recording_.beliefs[found->second];
-    if (last.is_suspect == is_suspect) {
-      last.span.end = until;
-      return;
-    }
-    last.span.end = scene.now();
+  if (!open.empty() && beliefs[open.front()].is_suspect == is_suspect) {
+    const RealInstant until = scene.When(host, held.belief_end);
+    for (const size_t belief : open) beliefs[belief].span.end = until;
+    return;
   }
-  open[held.request] = recording_.beliefs.size();
-  recording_.beliefs.push_back({{scene.now(), until},
-                                held.key,
-                                host,
-                                held.token.ToString(),
-                                is_suspect,
-                                /*ended_by=*/""});
+  EndBeliefs(scene, open, /*ended_by=*/"");
+  open.clear();
+  for (BeliefRecord& belief : BeliefsIn(scene, host, held)) {
+    open.push_back(beliefs.size());
+    beliefs.push_back(std::move(belief));
+  }
 }
 
-void RecordBuilder::EndBelief(const Scene& scene, size_t belief,
-                              std::string ended_by) {
-  BeliefRecord& record = recording_.beliefs[belief];
-  record.span.end = std::min(record.span.end, scene.now());
-  record.ended_by = std::move(ended_by);
+std::vector<BeliefRecord> RecordBuilder::BeliefsIn(
+    const Scene& scene, HostId host, const Client::Held& held) const {
+  BeliefRecord belief = {
+      .span = {scene.now(), scene.When(host, held.belief_end)},
+      .key = held.key,
+      .holder = host,
+      .token = held.token.ToString(),
+      .is_suspect = held.belief == Belief::kSuspect,
+      .demand = std::nullopt,
+      .is_portable = held.is_portable};
+  const auto cluster = clusters_.find(scene.node(host)->identity().cluster);
+  if (cluster != clusters_.end()) belief.cluster = cluster->second.number;
+  const auto& acquires = processes_.at(host).acquires;
+  const auto asked = acquires.find(held.request);
+  if (asked == acquires.end()) return {belief};
+  belief.demand = asked->second.demand;
+  for (const FencingToken& token : asked->second.holding) {
+    belief.holding.push_back(token.ToString());
+  }
+  std::vector<BeliefRecord> beliefs = {belief};
+  for (const KeyDemand& other : asked->second.also) {
+    belief.key = other.key;
+    belief.demand = other.demand;
+    beliefs.push_back(belief);
+  }
+  return beliefs;
+}
+
+void RecordBuilder::EndBeliefs(const Scene& scene,
+                               const std::vector<size_t>& beliefs,
+                               absl::string_view ended_by) {
+  for (const size_t belief : beliefs) {
+    BeliefRecord& record = recording_.beliefs[belief];
+    record.span.end = std::min(record.span.end, scene.now());
+    record.ended_by = std::string(ended_by);
+  }
 }
 
 void RecordBuilder::NoteWaits(const Scene& scene, HostId host,
@@ -341,6 +370,7 @@ void RecordBuilder::NoteWaits(const Scene& scene, HostId host,
   Process& process = processes_.at(host);
   if (const auto* submitted = std::get_if<RequestSubmitted>(&event)) {
     if (const auto* acquire = std::get_if<AcquireRequest>(&submitted->body)) {
+      process.acquires[submitted->request] = *acquire;
       process.waits[submitted->request] = recording_.waits.size();
       recording_.waits.push_back(
           {{scene.now()}, acquire->key, host, submitted->request, ""});
@@ -355,6 +385,9 @@ void RecordBuilder::NoteWaits(const Scene& scene, HostId host,
     wait.span.end = scene.now();
     wait.outcome = OutcomeName(answer->answer.outcome);
     process.waits.erase(found);
+    if (answer->answer.outcome != Outcome::kOk) {
+      process.acquires.erase(answer->request);
+    }
   }
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "engine/node/node.h"
 #include "engine/types/action.h"
 #include "engine/types/address.h"
+#include "engine/types/demand.h"
 #include "engine/types/event.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
@@ -102,6 +104,7 @@ struct HoldSpan {
   size_t cluster = 0;  // in the order in which clusters appeared
   HostId holder;
   std::string token;
+  Demand demand;
 };
 
 // A machine that believes that it holds a lock, in real time, paused or not.
@@ -112,6 +115,12 @@ struct BeliefRecord {
   std::string token;
   bool is_suspect = false;  // the lease is running out
   std::string ended_by;  // why it ended; empty if the next record continues it
+  // Nothing if the request is older than the recording.
+  std::optional<Demand> demand = Demand();
+  std::vector<std::string> holding;  // see AcquireRequest::holding
+  // The machine only keeps the grant for a holder that may have moved on.
+  bool is_portable = false;
+  size_t cluster = 0;  // as in HoldSpan
 };
 
 // An acquire request from its submission to its answer.
@@ -151,6 +160,9 @@ struct Heading {
   std::optional<size_t> failed_step;
   // "events", "12773"
   std::vector<std::pair<std::string, std::string>> figures;
+  // Why leases may overlap in this run, such as "clocks do not keep their
+  // bound". Empty: they must not.
+  std::string overlap_excuse;
 };
 
 // A run as plain data, from which pages (page/page.h) and traces (perfetto.h)
@@ -232,13 +244,18 @@ class RecordBuilder {
   struct Process {
     std::optional<size_t> role;
     std::optional<size_t> pause;
-    absl::btree_map<RequestId, size_t> beliefs;
+    // Those that wait or hold.
+    std::map<RequestId, AcquireRequest> acquires;
+    // One for each key of the grant.
+    absl::btree_map<RequestId, std::vector<size_t>> beliefs;
     absl::btree_map<RequestId, size_t> waits;
   };
+  // Key, token and holder: a grant may have several keys, and may move.
+  using Hold = std::tuple<std::string, FencingToken, NodeId>;
   struct Cluster {
     size_t number = 0;
     LogIndex applied;
-    absl::btree_map<std::string, size_t> holds;
+    std::map<Hold, size_t> holds;
   };
 
   // Cuts and pauses change without a call of the watcher.
@@ -249,7 +266,11 @@ class RecordBuilder {
   void NoteHolds(const Scene& scene, HostId host);
   void NoteBeliefs(const Scene& scene, HostId host, const Actions& actions);
   void NoteBelief(const Scene& scene, HostId host, const Client::Held& held);
-  void EndBelief(const Scene& scene, size_t belief, std::string ended_by);
+  // One for each key of the grant, from now on.
+  std::vector<BeliefRecord> BeliefsIn(const Scene& scene, HostId host,
+                                      const Client::Held& held) const;
+  void EndBeliefs(const Scene& scene, const std::vector<size_t>& beliefs,
+                  absl::string_view ended_by);
   void NoteWaits(const Scene& scene, HostId host, const Event& event,
                  const Actions& actions);
   void NoteAction(const Scene& scene, HostId host, const Action& action);

@@ -46,9 +46,11 @@ room(
     srcs = [
         "assets.cc",
         "data.cc",
+        "overlaps.cc",
         "page.cc",
     ],
     deps = [
+        "//engine/types",
         "//sim/report:record",
         "//sim/world:describe",
         "@nlohmann_json//:json",

@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "absl/strings/str_replace.h"
+#include "engine/types/demand.h"
 #include "nlohmann/json.hpp"
+#include "sim/report/page/overlaps.h"
 #include "sim/world/instant.h"
 
 namespace cachalot::sim {
@@ -24,6 +26,11 @@ const char* RunVerdictName(RunVerdict verdict) {
       return "failed";
   }
   return "?";
+}
+
+// Empty for a lock that is held alone, as most are.
+std::string ModeText(const Demand& demand) {
+  return demand.IsPlain() ? "" : Describe(demand);
 }
 
 // Stores each text once and gives it a number.
@@ -66,6 +73,7 @@ class Encoder {
   json Steps();
   json Messages();
   json Spans();
+  json Overlaps();
 
   json Number(const std::string& text) { return texts_.Number(text); }
   static json Times(const RealSpan& span) {
@@ -81,6 +89,7 @@ json Encoder::Encode() {
   data["heading"] = Heading();
   data["hosts"] = recording_.host_count;
   data["end"] = recording_.end.nanoseconds();
+  data["overlaps"] = Overlaps();
   data["steps"] = Steps();
   data["messages"] = Messages();
   for (const auto& [name, host] : recording_.names) {
@@ -191,13 +200,15 @@ json Encoder::Spans() {
   for (const HoldSpan& hold : recording_.holds) {
     spans["holds"].push_back({Times(hold.span), Number(hold.key),
                               hold.holder.value(), Number(hold.token),
-                              hold.cluster});
+                              hold.cluster, Number(ModeText(hold.demand))});
   }
   for (const BeliefRecord& belief : recording_.beliefs) {
-    spans["beliefs"].push_back({Times(belief.span), Number(belief.key),
-                                belief.holder.value(), Number(belief.token),
-                                belief.is_suspect ? 1 : 0,
-                                Number(belief.ended_by)});
+    spans["beliefs"].push_back(
+        {Times(belief.span), Number(belief.key), belief.holder.value(),
+         Number(belief.token), belief.is_suspect ? 1 : 0,
+         Number(belief.ended_by),
+         Number(ModeText(belief.demand.value_or(Demand()))),
+         belief.is_portable ? 1 : 0});
   }
   for (const WaitSpan& wait : recording_.waits) {
     spans["waits"].push_back({Times(wait.span), Number(wait.key),
@@ -210,6 +221,19 @@ json Encoder::Spans() {
                                       Number(intervention.text)});
   }
   return spans;
+}
+
+json Encoder::Overlaps() {
+  json overlaps = json::array();
+  for (const Overlap& overlap : FindOverlaps(recording_)) {
+    json holders = json::array();
+    for (const HostId holder : overlap.holders) {
+      holders.push_back(holder.value());
+    }
+    overlaps.push_back({Times(overlap.span), Number(overlap.key), holders,
+                        Number(overlap.excuse)});
+  }
+  return overlaps;
 }
 
 }  // namespace

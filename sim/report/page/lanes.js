@@ -183,7 +183,7 @@ class LanesPainter extends MessagePainter {
     context.rect(kGutter, 0, view.width - kGutter, layout.height);
     context.clip();
     for (const sent of own) {
-      const colour = sent.taken.length === 0 ? colours.alarm : colours[sent.family];
+      const colour = sent.taken.length === 0 ? colours.lost : colours[sent.family];
       this.strokeLines(this.linesOf(sent), colour, 2.5);
     }
     context.restore();

@@ -21,33 +21,21 @@ function stack(spans, levelsMax) {
   return ends.length;
 }
 
-// The spans in which two clients believe in the same lock.
-function contested(beliefs) {
-  const found = [];
-  let last;
-  for (const belief of beliefs) {
-    if (belief.end <= belief.begin) continue;
-    if (last !== undefined && belief.begin < last.end && belief.token !== last.token) {
-      found.push({begin: belief.begin, end: Math.min(belief.end, last.end),
-                  hosts: [last.host, belief.host]});
-    }
-    if (last === undefined || belief.end > last.end) last = belief;
-  }
-  return found;
-}
-
 // The rows of locks never change, but each can be hidden.
 function lockRows(run) {
   return run.keys.map((key) => {
     const of = (spans) => spans.filter((span) => span.key === key);
     const row = {key, holds: of(run.holds), beliefs: of(run.beliefs), waits: of(run.waits)};
-    const holdLevels = Math.max(stack(row.holds, 2), 1);
-    const beliefLevels = Math.max(stack(row.beliefs, 3), 1);
+    const holdLevels = Math.max(stack(row.holds, 4), 1);
+    const beliefLevels = Math.max(stack(row.beliefs, 4), 1);
     const waitLevels = stack(row.waits, 6);
     row.beliefTop = 5 + holdLevels * (kBarHeight + 1);
     row.waitTop = row.beliefTop + beliefLevels * (kBarHeight + 1) + 1;
     row.height = row.waitTop + waitLevels * (kWaitHeight + 1) + 5;
-    row.contested = contested(row.beliefs);
+    const overlaps = of(run.overlaps);
+    row.contested = overlaps.filter(({excuse}) => excuse === "")
+        .map(({begin, end, hosts}) => ({begin, end, hosts}));
+    row.excused = overlaps.filter(({excuse}) => excuse !== "");
     return row;
   });
 }

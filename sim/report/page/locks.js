@@ -1,5 +1,13 @@
 // Draws a lock's row: its agreed holder, its believing holders, and its waiters.
 
+// " (shared)"; empty for a lock that is held alone.
+function modeText(span) { return span.mode === "" ? "" : ` (${span.mode})`; }
+
+function beliefText(belief) {
+  if (belief.isPortable) return `n${belief.host} keeps a portable grant${modeText(belief)}`;
+  return `n${belief.host} ${belief.isSuspect ? "suspects to lose it" : "believes"}${modeText(belief)}`;
+}
+
 class LockPainter extends Painter {
   paintLock(row) {
     const {view, colours} = this.page;
@@ -13,14 +21,14 @@ class LockPainter extends Painter {
       this.label(text, x, y + kBarHeight / 2, width, colours.ground);
     };
     this.eachSpan(row.holds, view, (x, width, hold) => {
-      bar(hold, x, width, 4, `n${hold.host} holds, token ${hold.token}`);
+      bar(hold, x, width, 4, `n${hold.host} holds${modeText(hold)}, token ${hold.token}`);
     });
     this.eachSpan(row.beliefs, view, (x, width, belief) => {
       if (belief.end <= belief.begin) return;
       context.globalAlpha = belief.isSuspect ? 0.3 : 0.62;
       bar(belief, x, width, row.beliefTop, "");
       context.globalAlpha = 1;
-      this.label(belief.isSuspect ? "suspects" : `n${belief.host} believes`, x,
+      this.label(beliefText(belief), x,
                  row.y + row.beliefTop + belief.level * (kBarHeight + 1) + kBarHeight / 2,
                  width, colours.text);
     });
@@ -29,15 +37,15 @@ class LockPainter extends Painter {
       context.fillRect(x, row.y + row.waitTop + wait.level * (kWaitHeight + 1), width,
                        kWaitHeight - 1);
     });
-    for (const span of row.contested) {
-      if (span.begin > view.to || span.end < view.from) continue;
-      const left = Math.max(view.x(span.begin), kGutter);
-      const width = Math.max(Math.min(view.x(span.end), view.width) - left, 3);
-      context.strokeStyle = colours.alarm;
+    const ring = (colour) => (x, width) => {
+      context.strokeStyle = colour;
       context.lineWidth = 2;
-      context.strokeRect(left, row.y + row.beliefTop - 1, width,
+      context.strokeRect(x, row.y + row.beliefTop - 1, Math.max(width, 3),
                          row.waitTop - row.beliefTop + 1);
-    }
+    };
+    this.eachSpan(row.excused, view, ring(colours.muted));
+    this.eachSpan(row.contested, view, ring(colours.alarm));
+    context.lineWidth = 1;
     context.font = kFont;
   }
 }

@@ -17,7 +17,7 @@ class MessagePainter extends LockPainter {
       this.strokeLines(this.lines.filter(
           (line) => line.message.family === family && !line.isLost), colours[family], 1);
     }
-    this.strokeLines(this.lines.filter((line) => line.isLost), colours.alarm, 1);
+    this.strokeLines(this.lines.filter((line) => line.isLost), colours.lost, 1);
     context.restore();
   }
 

@@ -25,7 +25,7 @@ class Page {
   begin() {
     this.fillHeading();
     this.fillFilters();
-    fillLegend(document.getElementById("legend"));
+    fillLegend(document.getElementById("legend"), this.run);
     fillStory(document.getElementById("story"), this.run, (event) => this.lookAt(event));
     this.listen();
     this.measure();
@@ -272,17 +272,23 @@ class Page {
   }
 }
 
-function fillLegend(legend) {
+function fillLegend(legend, run) {
   const entries = [
     ["leader", "", "leader"], ["candidate", "", "candidate"],
     ["pre-candidate", "", "asks whether to stand"],
     ["follower", "", "follower"], ["member", "", "member without a vote"],
     ["consensus", "arrow", "consensus"], ["callers", "arrow", "callers' requests"],
-    ["membership", "arrow", "membership"], ["", "lost", "never taken in"],
+    ["membership", "arrow", "membership"], ["lost", "lost", "never taken in"],
     ["cut", "hatch", "links cut"], ["paused", "", "paused"], ["down", "", "down"],
     ["node-1", "", "holds a lock, by agreement; paler: believes so; palest: the lease runs out"],
-    ["node-1", "thin", "waits for it"], ["", "ringed", "two believe"],
+    ["node-1", "thin", "waits for it"],
   ];
+  if (run.overlaps.some(({excuse}) => excuse !== "")) {
+    entries.push(["muted", "ringed", "leases overlap where that is allowed"]);
+  }
+  if (run.overlaps.some(({excuse}) => excuse === "")) {
+    entries.push(["alarm", "ringed", "too many believe"]);
+  }
   for (const [colour, className, text] of entries) {
     const entry = element("span");
     const mark = element("i", className);

@@ -92,7 +92,7 @@ class Panel {
   messageButton(message, text, where, step) {
     const button = element("button", "message", text);
     button.append(element("small", "", `${message.isDatagram ? "datagram" : "stream"}, ${where}`));
-    button.style.setProperty("--colour", `var(--${step === undefined ? "alarm" : message.family})`);
+    button.style.setProperty("--colour", `var(--${step === undefined ? "lost" : message.family})`);
     button.disabled = step === undefined;
     button.onclick = () => this.page.select(step);
     return button;

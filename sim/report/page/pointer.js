@@ -138,14 +138,17 @@ class Pointer {
     const lines = [];
     if (y < row.beliefTop) {
       for (const hold of this.during(row.holds, x)) {
-        lines.push(`${row.key}: held by n${hold.host} for ${this.lasting(hold)}, token ${hold.token}`);
+        lines.push(`${row.key}: held by n${hold.host}${modeText(hold)} ` +
+                   `for ${this.lasting(hold)}, token ${hold.token}`);
       }
     } else if (y < row.waitTop) {
       for (const belief of this.during(row.beliefs, x)) {
         const ended = belief.endedBy === "" ? "" : `; ended: ${belief.endedBy}`;
-        lines.push(`${row.key}: n${belief.host} ${belief.isSuspect ? "suspects to lose it" : "believes"} ` +
+        lines.push(`${row.key}: ${beliefText(belief)} ` +
                    `for ${this.lasting(belief)}, token ${belief.token}${ended}`);
       }
+      const overlaps = this.page.run.overlaps.filter(({key}) => key === row.key);
+      lines.push(...this.during(overlaps, x).map(overlapText));
     } else {
       for (const wait of this.during(row.waits, x)) {
         lines.push(`${row.key}: n${wait.host} waited ${this.lasting(wait)}: ${wait.outcome || "no answer"}`);

@@ -71,12 +71,15 @@ class Run {
     this.pauses = data.pauses.map(([[begin, end], host]) => ({begin, end, host}));
     this.cuts = data.cuts.map(([[begin, end], what, links]) =>
         ({begin, end, text: text(what), links}));
-    this.holds = data.holds.map(([[begin, end], key, host, token, cluster]) =>
-        ({begin, end, key: text(key), host, token: text(token), cluster}));
+    this.holds = data.holds.map(([[begin, end], key, host, token, cluster, mode]) =>
+        ({begin, end, key: text(key), host, token: text(token), cluster, mode: text(mode)}));
     this.beliefs = data.beliefs.map(
-        ([[begin, end], key, host, token, suspect, endedBy]) => ({
+        ([[begin, end], key, host, token, suspect, endedBy, mode, portable]) => ({
           begin, end, key: text(key), host, token: text(token),
-          isSuspect: suspect === 1, endedBy: text(endedBy)}));
+          isSuspect: suspect === 1, endedBy: text(endedBy), mode: text(mode),
+          isPortable: portable === 1}));
+    this.overlaps = data.overlaps.map(([[begin, end], key, hosts, excuse]) =>
+        ({begin, end, key: text(key), hosts, excuse: text(excuse)}));
     this.waits = data.waits.map(([[begin, end], key, host, request, outcome]) =>
         ({begin, end, key: text(key), host, request, outcome: text(outcome)}));
     this.sortByHost();

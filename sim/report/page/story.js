@@ -3,6 +3,13 @@
 
 const kStoryMax = 600;
 
+function overlapText({key, hosts, excuse}) {
+  const names = hosts.map((host) => `n${host}`);
+  const who = `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+  if (excuse !== "") return `the leases of ${who} on ${key} overlap: ${excuse}`;
+  return `${who} ${hosts.length === 2 ? "both" : "all"} believe to hold ${key}`;
+}
+
 function storyOf(run) {
   const story = [];
   const tell = (at, text, more = {}) => story.push({at, text, ...more});
@@ -20,11 +27,10 @@ function storyOf(run) {
     tell(belief.end, `n${belief.host} no longer believes in ${belief.key}: ${belief.endedBy}`,
          {host: belief.host, colour: nodeColour(belief.host)});
   }
-  for (const row of lockRows(run)) {
-    for (const {begin, hosts} of row.contested) {
-      tell(begin, `n${hosts[0]} and n${hosts[1]} both believe to hold ${row.key}`,
-           {host: hosts[1], alarm: true, colour: "alarm"});
-    }
+  for (const overlap of run.overlaps) {
+    const alarm = overlap.excuse === "";
+    tell(overlap.begin, overlapText(overlap),
+         {host: overlap.hosts.at(-1), alarm, colour: alarm ? "alarm" : "muted"});
   }
   const failed = run.heading.failedStep;
   if (failed !== undefined) {

@@ -9,6 +9,7 @@ room_tests(
         "//sim/report",
         "//sim/report:record",
         "//sim/report:recorder",
+        "//sim/report/page",
         "//sim/run",
         "//sim/world",
         "//sim/world:describe",

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/types/demand.h"
 #include "engine/types/event.h"
 #include "engine/types/request.h"
 #include "gmock/gmock.h"
@@ -91,12 +92,35 @@ TEST_F(RecordTest, NotesAreKeptAndTheRunLastsUntilTheLast) {
   RunFor(absl::Nanoseconds(1));
   world_->Annotate(HostId(), "an update was lost", /*is_failure=*/true);
   const Recording run = recorder_.Take();
-  EXPECT_THAT(
-      run.notes,
-      ElementsAre(testing::FieldsAre(first, HostId(2), "read 7", false),
-                  testing::FieldsAre(world_->now(), HostId(),
-                                     "an update was lost", true)));
+  EXPECT_THAT(run.notes,
+              ElementsAre(testing::FieldsAre(first, HostId(2), "read 7", false),
+                          testing::FieldsAre(world_->now(), HostId(),
+                                             "an update was lost", true)));
   EXPECT_EQ(run.end, world_->now());
+}
+
+TEST_F(RecordTest, EachKeyOfAGrantHasItsModeAndEndsWithIt) {
+  Begin();
+  const Demand shared = {.mode = LockMode::kShared};
+  const Demand permit = {.permits = 3, .takes = 1};
+  world_->SubmitToNode(HostId(2), AcquireRequest{.key = "door",
+                                                 .ttl = absl::Seconds(2),
+                                                 .wait = absl::Seconds(5),
+                                                 .demand = shared,
+                                                 .also = {{"pool", permit}}});
+  RunFor(absl::Seconds(5));
+  const Recording run = recorder_.Take();
+  ASSERT_THAT(run.holds, SizeIs(2));
+  for (const HoldSpan& hold : run.holds) {
+    EXPECT_EQ(hold.demand, hold.key == "door" ? shared : permit);
+    EXPECT_LT(hold.span.end, run.end) << hold.key;
+  }
+  EXPECT_THAT(run.beliefs,
+              Contains(testing::Field(&BeliefRecord::key, "pool")));
+  for (const BeliefRecord& belief : run.beliefs) {
+    EXPECT_EQ(belief.demand, belief.key == "door" ? shared : permit);
+    EXPECT_LT(belief.span.end, run.end) << belief.key;
+  }
 }
 
 TEST_F(RecordTest, LostDatagramsAreNeverReceived) {

@@ -286,7 +286,8 @@ absl::Status Replays::WritePage(const absl::Status& result) {
           result.ok() ? sim::RunVerdict::kPassed : sim::RunVerdict::kFailed,
       .sentence = result.ok() ? "All actions match the record."
                               : std::string(result.message()),
-      .figures = {{"steps", absl::StrCat(shown_steps_)}}};
+      .figures = {{"steps", absl::StrCat(shown_steps_)}},
+      .overlap_excuse = "their wall clocks may differ"};
   for (const Member& member : members_) {
     absl::StrAppend(&recording.heading.plan, " ", sim::HostName(member.host),
                     " is ", member.name, ".");
