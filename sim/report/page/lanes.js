@@ -1,4 +1,4 @@
-// Draws the run: time, faults, locks, and nodes with their steps.
+// Draws the run: time, faults, nodes with their steps, and locks.
 
 const kDotsMax = 400;  // steps of a node drawn one by one
 
@@ -126,10 +126,10 @@ class LanesPainter extends MessagePainter {
     const context = this.context;
     context.globalAlpha = 0.6;
     context.fillStyle = colours.raised;
-    context.fillRect(x, layout.locksEnd, view.width - x, layout.height - layout.locksEnd);
+    context.fillRect(x, kAxisHeight, view.width - x, layout.nodesEnd - kAxisHeight);
     context.globalAlpha = 1;
     this.line(x, kAxisHeight, x, layout.height, colours.muted);
-    this.label("the run ends here", x + 4, layout.locksEnd + 12, view.width - x, colours.muted);
+    this.label("the run ends here", x + 4, kAxisHeight + 12, view.width - x, colours.muted);
   }
 
   paintSteps(lane) {

@@ -1,4 +1,4 @@
-// The vertical layout: time, faults, locks, nodes.
+// The vertical layout: time, faults, nodes, locks.
 
 const kAxisHeight = 24;
 const kFaultsHeight = 26;
@@ -7,6 +7,7 @@ const kWaitHeight = 3;
 const kStripHeight = 15;
 const kNodeHeightMin = 42;
 const kNodeHeightMax = 104;
+const kLocksShare = 0.4;  // of the first screen, at most
 
 // Gives each span a level, such that spans of one level do not overlap. Spans must
 // be sorted by their beginning. Returns the number of levels.
@@ -21,9 +22,10 @@ function stack(spans, levelsMax) {
   return ends.length;
 }
 
-// The rows of locks never change, but each can be hidden.
+// The rows of locks never change, but each can be hidden. Contested locks come first,
+// then the busiest.
 function lockRows(run) {
-  return run.keys.map((key) => {
+  const rows = run.keys.map((key) => {
     const of = (spans) => spans.filter((span) => span.key === key);
     const row = {key, holds: of(run.holds), beliefs: of(run.beliefs), waits: of(run.waits)};
     const holdLevels = Math.max(stack(row.holds, 4), 1);
@@ -38,30 +40,33 @@ function lockRows(run) {
     row.excused = overlaps.filter(({excuse}) => excuse !== "");
     return row;
   });
+  const contestedAt = (row) => row.contested[0]?.begin ?? Number.MAX_VALUE;
+  const uses = (row) => row.holds.length + row.waits.length;
+  return rows.sort((a, b) => contestedAt(a) - contestedAt(b) || uses(b) - uses(a));
 }
 
 function layOut(run, filter, allLockRows, heightWanted) {
   let y = kAxisHeight;
   const layout = {faults: {y, height: kFaultsHeight}, locks: [], nodes: [], laneOf: new Map()};
   y += kFaultsHeight;
-  for (const row of allLockRows) {
-    if (!filter.showsKey(row.key)) continue;
-    layout.locks.push({...row, y});
-    y += row.height;
-  }
-  layout.locksEnd = y;
-  y += 4;
+  const rows = allLockRows.filter((row) => filter.showsKey(row.key));
+  const forLocks = Math.min(rows.reduce((sum, row) => sum + row.height, 0), heightWanted * kLocksShare);
   const hosts = [];
   for (let host = 1; host <= run.hosts; ++host) {
     if (filter.showsNode(host)) hosts.push(host);
   }
-  const each = (heightWanted - y - 8) / Math.max(hosts.length, 1);
+  const each = (heightWanted - y - forLocks - 8) / Math.max(hosts.length, 1);
   const height = Math.min(Math.max(each, kNodeHeightMin), kNodeHeightMax);
   for (const host of hosts) {
     const lane = {host, y, height, middle: y + height / 2};
     layout.nodes.push(lane);
     layout.laneOf.set(host, lane);
     y += height;
+  }
+  layout.nodesEnd = y;
+  for (const row of rows) {
+    layout.locks.push({...row, y});
+    y += row.height;
   }
   layout.height = y + 8;
   return layout;

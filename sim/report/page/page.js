@@ -1,6 +1,7 @@
 // Assembles the page and handles user input.
 
 const kStepKeys = {ArrowLeft: -1, ArrowRight: +1};
+const kLockChipsMax = 4;  // the others are in a menu
 
 class Page {
   constructor(run) {
@@ -119,6 +120,15 @@ class Page {
       if (arrows.choose(view, filter).total <= kArrowHeadsMax) break;
     }
     this.select(run.heading.failedStep);
+    this.revealLane(run.host[run.heading.failedStep]);
+  }
+
+  // Scrolls to the top, or as little below it as shows the lane.
+  revealLane(host) {
+    const lane = this.layout.laneOf.get(host);
+    this.paint();  // gives the canvas its height
+    document.getElementById("scroller").scrollTop =
+        lane === undefined ? 0 : lane.y + lane.height - this.height;
   }
 
   markStory() {
@@ -178,13 +188,25 @@ class Page {
     for (let host = 1; host <= run.hosts; ++host) {
       nodes.append(this.chip(`n${host}`, nodeColour(host), filter.hiddenNodes, host));
     }
-    const locks = document.getElementById("lock-filter");
-    for (const key of run.keys) locks.append(this.chip(key, "", filter.hiddenKeys, key));
-    locks.hidden = run.keys.length === 0;
+    this.fillLocks();
     for (const family of ["consensus", "callers", "membership", "noise"]) {
       this.fillFamily(family);
     }
     this.sayKinds();
+  }
+
+  fillLocks() {
+    const locks = document.getElementById("lock-filter");
+    const chips = this.lockRows.map(({key}) => this.chip(key, "", this.filter.hiddenKeys, key));
+    const others = chips.splice(kLockChipsMax);
+    locks.append(...chips);
+    locks.hidden = chips.length === 0;
+    if (others.length === 0) return;
+    const menu = element("details", "menu");
+    const list = element("div");
+    for (const chip of others) list.append(chip);
+    menu.append(element("summary", "", `${others.length} more`), list);
+    locks.append(menu);
   }
 
   // The buttons of a family's kinds, and one for the whole family.

@@ -333,6 +333,38 @@ class PassingPageTest(PageTest):
             self.ask("page.view.from"), self.ask("page.view.all") / 2)
 
 
+class CrowdedPageTest(PageTest):
+    """A run that passed, with shared modes, permits and dozens of locks."""
+
+    page = "crowded.html"
+
+    def test_nothing_is_in_the_colour_of_alarm(self):
+        self.assertEqual(self.text("verdict"), "passed")
+        self.assertEqual(self.elements("#story .alarm"), [])
+        # Lost messages, too, are drawn as soon as they are in view.
+        colours = self.browser.execute_script("""
+            const used = new Set();
+            page.colours = new Proxy(page.colours, {
+              get(colours, name) { used.add(name); return colours[name]; }});
+            page.paint();
+            return [...used];""")
+        self.assertIn("leader", colours)
+        self.assertNotIn("alarm", colours)
+
+    def test_the_first_screen_shows_each_machine_and_the_busiest_lock(self):
+        self.assertGreater(self.ask("page.layout.locks.length"), 20)
+        for row in self.ask("[...page.layout.nodes, page.layout.locks[0]]"):
+            self.assertLess(row["y"] + row["height"], self.ask("page.height"))
+        self.assertRegex(self.ask("page.layout.locks[0].key"), "^key-")
+
+    def test_the_buttons_of_most_locks_are_in_a_menu(self):
+        last = self.elements("#lock-filter .chip")[-1]
+        self.assertFalse(last.is_displayed())
+        self.elements("#lock-filter summary")[0].click()
+        last.click()
+        self.assertEqual(self.ask("page.filter.hiddenKeys.size"), 1)
+
+
 class ContestedPageTest(PageTest):
     page = "contested.html"
 
