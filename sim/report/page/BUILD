@@ -12,6 +12,7 @@ SCRIPTS = [
     "painter.js",
     "locks.js",
     "messages.js",
+    "notes.js",
     "lanes.js",
     "overview.js",
     "story.js",

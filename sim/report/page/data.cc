@@ -74,6 +74,7 @@ class Encoder {
   json Messages();
   json Spans();
   json Overlaps();
+  json Notes();
 
   json Number(const std::string& text) { return texts_.Number(text); }
   static json Times(const RealSpan& span) {
@@ -90,6 +91,7 @@ json Encoder::Encode() {
   data["hosts"] = recording_.host_count;
   data["end"] = recording_.end.nanoseconds();
   data["overlaps"] = Overlaps();
+  data["notes"] = Notes();
   data["steps"] = Steps();
   data["messages"] = Messages();
   for (const auto& [name, host] : recording_.names) {
@@ -234,6 +236,15 @@ json Encoder::Overlaps() {
                         Number(overlap.excuse)});
   }
   return overlaps;
+}
+
+json Encoder::Notes() {
+  json notes = json::array();
+  for (const NoteRecord& note : recording_.notes) {
+    notes.push_back({note.at.nanoseconds(), note.host.value(),
+                     Number(note.text), note.is_failure ? 1 : 0});
+  }
+  return notes;
 }
 
 }  // namespace

@@ -6,6 +6,7 @@ class Filter {
     this.hiddenNodes = new Set();
     this.hiddenKeys = new Set();
     this.hiddenKinds = new Set();
+    this.hiddenParts = new Set();
   }
 
   static toggle(set, value) {
@@ -15,6 +16,7 @@ class Filter {
   showsNode(host) { return !this.hiddenNodes.has(host); }
   showsKey(key) { return !this.hiddenKeys.has(key); }
   showsKind(kind) { return !this.hiddenKinds.has(kind); }
+  showsNotes() { return !this.hiddenParts.has("notes"); }
 
   // Whether stepping stops at it.
   showsStep(step) {

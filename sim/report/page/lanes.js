@@ -2,7 +2,7 @@
 
 const kDotsMax = 400;  // steps of a node drawn one by one
 
-class LanesPainter extends MessagePainter {
+class LanesPainter extends NotePainter {
   paint() {
     const {view, layout, colours, run} = this.page;
     this.begin(view.width, layout.height);
@@ -15,7 +15,8 @@ class LanesPainter extends MessagePainter {
     for (const lane of layout.nodes) this.paintSteps(lane);
     for (const lane of layout.nodes) this.paintRoleNames(lane);
     this.paintAfterwards();
-    this.paintMoment(run.heading.failedStep, colours.alarm, "violation");
+    if (run.violation !== undefined) this.paintMoment(run.violation, colours.alarm, "violation");
+    for (const row of layout.noteRows) this.paintNotes(row);
     this.paintSelection();
     this.paintNames();
   }
@@ -174,7 +175,7 @@ class LanesPainter extends MessagePainter {
     const {run, view, layout, colours, selected} = this.page;
     if (selected === undefined) return;
     const context = this.context;
-    this.paintMoment(selected, colours.accent, "");
+    this.paintMoment({at: run.at[selected]}, colours.accent, "");
     const own = run.actionsOf(selected).filter((action) => typeof action !== "string");
     const message = run.messageOf(selected);
     if (message !== undefined) own.push(message);
@@ -201,10 +202,9 @@ class LanesPainter extends MessagePainter {
     context.stroke();
   }
 
-  paintMoment(step, colour, text) {
-    const {run, view, layout, colours} = this.page;
-    if (step === undefined) return;
-    const x = view.x(run.at[step]);
+  paintMoment({at, host, step}, colour, text) {
+    const {view, layout, colours} = this.page;
+    const x = view.x(at);
     if (x < kGutter || x > view.width) return;
     this.line(x, kAxisHeight, x, layout.height, colour, 1.5);
     if (text === "") return;
@@ -214,8 +214,8 @@ class LanesPainter extends MessagePainter {
     this.context.fillRect(left, 3, width, kAxisHeight - 5);
     this.context.fillStyle = colours.ground;
     this.context.fillText(text, left + 5, kAxisHeight / 2 + 1);
-    const lane = layout.laneOf.get(run.host[step]);
-    if (lane === undefined) return;
+    const lane = layout.laneOf.get(host);
+    if (lane === undefined || step === undefined) return;
     this.context.strokeStyle = colour;
     this.context.lineWidth = 2;
     this.context.beginPath();
@@ -232,6 +232,7 @@ class LanesPainter extends MessagePainter {
     this.line(kGutter - 0.5, 0, kGutter - 0.5, layout.height, colours.line);
     context.fillStyle = colours.muted;
     context.fillText("Faults", 16, layout.faults.y + layout.faults.height / 2);
+    if (layout.test !== undefined) context.fillText("Test", 16, layout.test.noteY);
     for (const row of layout.locks) {
       this.line(0, row.y + 0.5, kGutter, row.y + 0.5, colours.line);
       this.label(row.key, 12, row.y + 4 + kBarHeight / 2, kGutter - 14, colours.text);

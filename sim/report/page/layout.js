@@ -2,6 +2,7 @@
 
 const kAxisHeight = 24;
 const kFaultsHeight = 26;
+const kTestHeight = 20;
 const kBarHeight = 11;
 const kWaitHeight = 3;
 const kStripHeight = 15;
@@ -49,6 +50,10 @@ function layOut(run, filter, allLockRows, heightWanted) {
   let y = kAxisHeight;
   const layout = {faults: {y, height: kFaultsHeight}, locks: [], nodes: [], laneOf: new Map()};
   y += kFaultsHeight;
+  if (filter.showsNotes() && run.notesOf[0].length > 0) {
+    layout.test = {host: 0, y, noteY: y + kTestHeight / 2};
+    y += kTestHeight;
+  }
   const rows = allLockRows.filter((row) => filter.showsKey(row.key));
   const forLocks = Math.min(rows.reduce((sum, row) => sum + row.height, 0), heightWanted * kLocksShare);
   const hosts = [];
@@ -58,12 +63,13 @@ function layOut(run, filter, allLockRows, heightWanted) {
   const each = (heightWanted - y - forLocks - 8) / Math.max(hosts.length, 1);
   const height = Math.min(Math.max(each, kNodeHeightMin), kNodeHeightMax);
   for (const host of hosts) {
-    const lane = {host, y, height, middle: y + height / 2};
+    const lane = {host, y, height, middle: y + height / 2, noteY: y + height / 2 - kStripHeight};
     layout.nodes.push(lane);
     layout.laneOf.set(host, lane);
     y += height;
   }
   layout.nodesEnd = y;
+  layout.noteRows = filter.showsNotes() ? [layout.test ?? [], layout.nodes].flat() : [];
   for (const row of rows) {
     layout.locks.push({...row, y});
     y += row.height;

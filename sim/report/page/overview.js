@@ -26,9 +26,8 @@ class OverviewPainter extends Painter {
       context.fillStyle = colours.leader;
       context.fillRect(x(role.begin), height - 5, Math.max(x(role.end) - x(role.begin), 1), 3);
     }
-    const failed = run.heading.failedStep;
-    if (failed !== undefined) {
-      this.line(x(run.at[failed]), 0, x(run.at[failed]), height, colours.alarm, 2);
+    if (run.violation !== undefined) {
+      this.line(x(run.violation.at), 0, x(run.violation.at), height, colours.alarm, 2);
     }
     context.fillStyle = colours.accent;
     context.globalAlpha = 0.13;

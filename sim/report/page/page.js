@@ -2,6 +2,9 @@
 
 const kStepKeys = {ArrowLeft: -1, ArrowRight: +1};
 const kLockChipsMax = 4;  // the others are in a menu
+// The time that is shown before a failure note, in ns.
+const kLeadMin = 5e9;
+const kLeadMax = 40e9;
 
 class Page {
   constructor(run) {
@@ -10,10 +13,12 @@ class Page {
     this.view = new View(run.horizon);
     this.arrows = new Arrows(run);
     this.lockRows = lockRows(run);
-    this.selected = undefined;
+    this.selected = undefined;  // a step
+    this.note = undefined;      // or a note
     this.lanes = new LanesPainter(document.getElementById("lanes"), this);
     this.overview = new OverviewPainter(document.getElementById("overview"), this);
     this.panel = new Panel(this);
+    this.story = new Story(document.getElementById("story"), this);
     this.readTheme();
   }
 
@@ -27,10 +32,10 @@ class Page {
     this.fillHeading();
     this.fillFilters();
     fillLegend(document.getElementById("legend"), this.run);
-    fillStory(document.getElementById("story"), this.run, (event) => this.lookAt(event));
+    this.story.fill();
     this.listen();
     this.measure();
-    if (this.run.heading.failedStep !== undefined) this.showViolation();
+    if (this.run.violation !== undefined) this.showViolation();
     else this.select(undefined);
   }
 
@@ -72,24 +77,50 @@ class Page {
 
   select(step) {
     this.selected = step;
+    this.note = undefined;
     if (step !== undefined) this.view.reveal(this.run.at[step]);
-    this.panel.show(step);
-    this.markStory();
+    this.showSelection();
+  }
+
+  selectNote(note) {
+    this.selected = undefined;
+    this.note = note;
+    this.showSelection();
+  }
+
+  showSelection() {
+    this.panel.show();
+    this.story.mark();
     this.paintSoon();
   }
 
-  // Goes to the previous or next step; `ofNode`: of the same node.
-  go(direction, ofNode) {
-    const {run, view, filter, selected} = this;
+  // The previous or next step; `ofNode`: of the same node. A note follows the steps of
+  // its instant.
+  neighbour(direction, ofNode = false) {
+    const {run, view, filter, selected, note} = this;
+    if (note !== undefined) {
+      const after = lowerBound(run.at, note.at + 1);
+      return filter.stepFrom(direction < 0 ? after : after - 1, direction,
+                             ofNode && note.host > 0 ? note.host : undefined);
+    }
     const from = selected ?? lowerBound(run.at, view.from) - 1;
     const host = ofNode && selected !== undefined ? run.host[selected] : undefined;
-    const step = filter.stepFrom(from, direction, host);
+    return filter.stepFrom(from, direction, host);
+  }
+
+  go(direction, ofNode) {
+    const step = this.neighbour(direction, ofNode);
     if (step !== undefined) this.select(step);
   }
 
   // Goes to a line of the story.
   lookAt(event) {
     const {view} = this;
+    if (event.note !== undefined) {
+      view.reveal(event.at);
+      this.selectNote(event.note);
+      return;
+    }
     const step = event.step ?? this.stepOf(event);
     const span = Math.min(view.span, 2e8);
     view.show(event.at - span / 2, span);
@@ -110,17 +141,32 @@ class Page {
     return found ?? Math.min(first, run.stepCount - 1);
   }
 
+  showViolation() {
+    const {host, step, note} = this.run.violation;
+    if (note === undefined) this.showFailedStep(step);
+    else this.showFailure(note);
+    this.revealLane(host);
+  }
+
+  // A program notices late what went wrong: shows the seconds before it, back to the
+  // latest fault.
+  showFailure(note) {
+    const sinceFault = note.at - (this.run.faultBefore(note.at) ?? note.at);
+    const lead = Math.min(Math.max(sinceFault * 1.1, kLeadMin), kLeadMax);
+    this.view.show(note.at - lead, lead * 1.2);
+    this.selectNote(note);
+  }
+
   // Shows as much time before it as allows to draw each message, and a little time
   // after it.
-  showViolation() {
+  showFailedStep(step) {
     const {run, view, arrows, filter} = this;
-    const at = run.at[run.heading.failedStep];
+    const at = run.at[step];
     for (let span = view.all; span > kSpanMin; span /= 1.5) {
       view.show(at - span * 0.72, span);
       if (arrows.choose(view, filter).total <= kArrowHeadsMax) break;
     }
-    this.select(run.heading.failedStep);
-    this.revealLane(run.host[run.heading.failedStep]);
+    this.select(step);
   }
 
   // Scrolls to the top, or as little below it as shows the lane.
@@ -129,17 +175,6 @@ class Page {
     this.paint();  // gives the canvas its height
     document.getElementById("scroller").scrollTop =
         lane === undefined ? 0 : lane.y + lane.height - this.height;
-  }
-
-  markStory() {
-    const at = this.selected === undefined ? undefined : this.run.at[this.selected];
-    let near;
-    for (const item of document.getElementById("story").children) {
-      item.classList.remove("is-near");
-      if (at !== undefined && item.event.at <= at) near = item;
-    }
-    near?.classList.add("is-near");
-    near?.scrollIntoView({block: "nearest"});
   }
 
   // --- Heading and buttons ---------------------------------------------------
@@ -158,7 +193,7 @@ class Page {
       return pair;
     });
     document.getElementById("figures").replaceChildren(...figures);
-    document.getElementById("to-violation").hidden = heading.failedStep === undefined;
+    document.getElementById("to-violation").hidden = this.run.violation === undefined;
   }
 
   // A button that shows or hides something.
@@ -178,7 +213,8 @@ class Page {
 
   filtered() {
     this.layOut();
-    this.panel.show(this.selected);
+    this.story.fill();
+    this.showSelection();
     this.sayKinds();
   }
 
@@ -187,6 +223,9 @@ class Page {
     const nodes = document.getElementById("node-filter");
     for (let host = 1; host <= run.hosts; ++host) {
       nodes.append(this.chip(`n${host}`, nodeColour(host), filter.hiddenNodes, host));
+    }
+    if (run.notes.length > 0) {
+      document.getElementById("note-filter").append(this.chip("Notes", "note", filter.hiddenParts, "notes"));
     }
     this.fillLocks();
     for (const family of ["consensus", "callers", "membership", "noise"]) {
@@ -280,7 +319,7 @@ class Page {
       "=": () => this.zoom(1 / 2),
       "-": () => this.zoom(2),
       "0": () => this.showAll(),
-      "v": () => this.run.heading.failedStep !== undefined && this.showViolation(),
+      "v": () => this.run.violation !== undefined && this.showViolation(),
       "Home": () => this.select(this.filter.stepFrom(-1, +1)),
       "End": () => this.select(this.filter.stepFrom(this.run.stepCount, -1)),
       "Escape": () => this.select(undefined),
@@ -305,6 +344,7 @@ function fillLegend(legend, run) {
     ["node-1", "", "holds a lock, by agreement; paler: believes so; palest: the lease runs out"],
     ["node-1", "thin", "waits for it"],
   ];
+  if (run.notes.length > 0) entries.push(["note", "diamond", "note"]);
   if (run.overlaps.some(({excuse}) => excuse !== "")) {
     entries.push(["muted", "ringed", "leases overlap where that is allowed"]);
   }

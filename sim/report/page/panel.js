@@ -23,17 +23,24 @@ class Panel {
     this.details = document.getElementById("details");
   }
 
-  show(step) {
-    const {run, filter} = this.page;
+  show() {
+    const {run, selected: step, note} = this.page;
     document.getElementById("position").textContent = step === undefined
         ? `${run.stepCount.toLocaleString("en")} steps`
         : `${(step + 1).toLocaleString("en")} of ${run.stepCount.toLocaleString("en")}`;
-    const from = step ?? -1;
-    document.getElementById("previous").disabled =
-        step === undefined || filter.stepFrom(from, -1) === undefined;
-    document.getElementById("next").disabled = filter.stepFrom(from, +1) === undefined;
-    this.details.replaceChildren(...(step === undefined ? [keyHint()] : this.partsOf(step)));
+    const isIdle = step === undefined && note === undefined;
+    document.getElementById("previous").disabled = isIdle || this.page.neighbour(-1) === undefined;
+    document.getElementById("next").disabled = !isIdle && this.page.neighbour(+1) === undefined;
+    if (isIdle) this.details.replaceChildren(keyHint());
+    else this.details.replaceChildren(...(note === undefined ? this.partsOf(step) : this.partsOfNote(note)));
     this.details.scrollTop = 0;
+  }
+
+  partsOfNote(note) {
+    const who = note.host > 0 ? `n${note.host}` : "The test";
+    return [element("h3", "", `${who} at ${stampText(note.at)}`),
+            element("p", "what", note.isFailure ? "Failure" : "Note"),
+            element("p", note.isFailure ? "note violation" : "note", note.text)];
   }
 
   partsOf(step) {

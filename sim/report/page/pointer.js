@@ -2,6 +2,8 @@
 
 const kNearStep = 7;     // pixels
 const kNearArrow = 5;
+const kNearNote = 6;
+const kHintLinesMax = 12;
 const kDragMin = 4;
 
 function distanceToLine({x0, y0, x1, y1}, x, y) {
@@ -75,6 +77,7 @@ class Pointer {
     if (drag === undefined || drag.isMoved) return;
     const found = this.at(event.offsetX, event.offsetY);
     if (found?.step !== undefined) this.page.select(found.step);
+    if (found?.note !== undefined) this.page.selectNote(found.note);
   }
 
   point(event) {
@@ -104,7 +107,7 @@ class Pointer {
     overview.addEventListener("pointermove", look);
   }
 
-  // --- Hit tests: {text, step}, or undefined -----------------------------------
+  // --- Hit tests: {text, step, note}, or undefined -----------------------------
 
   at(x, y) {
     const {layout} = this.page;
@@ -113,7 +116,7 @@ class Pointer {
     if (y >= faults.y && y < faults.y + faults.height) return this.faultAt(x);
     const row = layout.locks.find((lock) => y >= lock.y && y < lock.y + lock.height);
     if (row !== undefined) return this.lockAt(row, x, y - row.y);
-    return this.stepAt(x, y) ?? this.arrowAt(x, y) ?? this.bandAt(x, y);
+    return this.noteAt(x, y) ?? this.stepAt(x, y) ?? this.arrowAt(x, y) ?? this.bandAt(x, y);
   }
 
   during(spans, x, slack = 1) {
@@ -124,7 +127,7 @@ class Pointer {
   faultAt(x) {
     const {run, view} = this.page;
     const near = run.interventions.filter((intervention) => Math.abs(view.x(intervention.at) - x) <= 5);
-    const lines = near.slice(0, 12).map((intervention) =>
+    const lines = near.slice(0, kHintLinesMax).map((intervention) =>
         `${stampText(intervention.at)}  ${intervention.host > 0 ? `n${intervention.host} ` : ""}${intervention.text}`);
     for (const cut of this.during(run.cuts, x)) {
       lines.push(`${cut.text || "links are cut"}, for ${this.lasting(cut)}`);
@@ -155,6 +158,24 @@ class Pointer {
       }
     }
     return lines.length === 0 ? undefined : {text: lines.join("\n")};
+  }
+
+  // Names the nearest notes. A failure is drawn over the others, so it is the one to select.
+  noteAt(x, y) {
+    const {run, view, layout} = this.page;
+    const row = layout.noteRows.find(({noteY}) => Math.abs(y - noteY) <= kNearNote);
+    if (row === undefined) return undefined;
+    const times = run.noteTimesOf[row.host];
+    const near = run.notesOf[row.host].slice(
+        lowerBound(times, view.time(x - kNearNote)), lowerBound(times, view.time(x + kNearNote)));
+    if (near.length === 0) return undefined;
+    const distance = (note) => Math.abs(view.x(note.at) - x);
+    const best = [...near].sort((a, b) => b.isFailure - a.isFailure || distance(a) - distance(b))
+        .slice(0, kHintLinesMax);
+    const lines = near.filter((note) => best.includes(note))
+        .map((note) => `${stampText(note.at)}  ${noteText(note)}`);
+    if (near.length > best.length) lines.push(`and ${near.length - best.length} more`);
+    return {note: best[0], text: lines.join("\n")};
   }
 
   stepAt(x, y) {

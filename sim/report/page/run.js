@@ -30,6 +30,38 @@ class Run {
     this.readSteps(data.steps);
     this.readMessages(data.messages);
     this.readSpans(data);
+    this.readNotes(data.notes);
+    this.violation = this.firstViolation();
+  }
+
+  // Those of the test itself have host 0.
+  readNotes(notes) {
+    const hasFailed = this.heading.verdict === "failed";
+    this.notes = notes.map(([at, host, text, failure]) =>
+        ({at, host, text: this.texts[text], isFailure: hasFailed && failure === 1}));
+    this.failures = this.notes.filter((note) => note.isFailure);
+    this.notesOf = Array.from(
+        {length: this.hosts + 1}, (_, host) => this.notes.filter((note) => note.host === host));
+    this.noteTimesOf = this.notesOf.map((list) => Float64Array.from(list, (note) => note.at));
+  }
+
+  // {at, host} and a step or a note; undefined if there is neither.
+  firstViolation() {
+    const step = this.heading.failedStep;
+    const [note] = this.failures;
+    if (note !== undefined && (step === undefined || note.at < this.at[step])) {
+      return {at: note.at, host: note.host, note};
+    }
+    return step === undefined ? undefined : {at: this.at[step], host: this.host[step], step};
+  }
+
+  // When the latest fault up to `at` began; undefined if there was none.
+  faultBefore(at) {
+    const last = this.interventions.findLast((intervention) => intervention.at <= at);
+    if (last === undefined) return undefined;
+    // It may be the end of a fault, such as a restart.
+    const ended = [...this.cuts, ...this.pauses, ...this.downs].filter(({end}) => end === last.at);
+    return Math.min(last.at, ...ended.map(({begin}) => begin));
   }
 
   readSteps(steps) {

@@ -390,6 +390,57 @@ class ContestedPageTest(PageTest):
         self.assertIn("door: n1 believes for 1.00 s", self.text("hint"))
 
 
+class NotedPageTest(PageTest):
+    page = "noted.html"
+
+    def mark_of(self, host, seconds):
+        return self.ask(
+            f"[page.view.x({seconds}e9),"
+            f" page.layout.noteRows.find((row) => row.host === {host}).noteY]")
+
+    def test_it_opens_on_the_first_failure_and_the_fault_before_it(self):
+        self.assertEqual(
+            self.elements("#details .violation")[0].text, "update 3000 is lost")
+        self.assertIn(
+            "n2: update 3000 is lost", self.elements("#story .is-near.alarm")[0].text)
+        # n3 is paused at 48 s, and the failure is at 60 s.
+        self.assertTrue(40e9 < self.ask("page.view.from") < 48e9)
+        self.assertTrue(60e9 < self.ask("page.view.to") < 70e9)
+        x, y = self.mark_of(2, 60)
+        red, green, blue, _ = self.colour_at(x + 3, y)
+        self.assertGreater(red, max(green, blue) + 80)
+
+    def test_steps_lead_away_from_the_failure_and_the_button_back(self):
+        self.wait_for_change("position", self.element("previous").click)
+        self.assertTrue(59e9 < self.ask("page.run.at[page.selected]") <= 60e9)
+        self.element("to-violation").click()
+        self.wait(lambda: "update 3000 is lost" in self.text("details"))
+
+    def test_a_note_is_marked_and_read_as_plain_text(self):
+        text = "<img src=x> is <b>checked</b>"
+        x, y = self.mark_of(0, 58)
+        _, green, blue, _ = self.colour_at(x, y)
+        self.assertGreater(blue, green + 80)
+        self.move_to(x, y).perform()
+        self.wait(lambda: self.text("hint") == "58.000 s test: " + text)
+        self.move_to(x, y).click().perform()
+        self.wait(lambda: text in self.text("details"))
+        self.assertIn(text, self.elements("#story .is-near.note")[0].text)
+        self.assertEqual(self.elements("img, b"), [])
+
+    def test_a_long_story_is_listed_in_parts(self):
+        self.assertLess(len(self.elements("#story li")), 1000)
+        while "earlier" in self.elements("#story button")[0].text:
+            self.elements("#story button")[0].click()
+        self.assertIn("n2: read 1", self.elements("#story .note")[0].text)
+
+    def test_hiding_notes_leaves_faults_and_failures(self):
+        self.chip("note-filter", "Notes").click()
+        self.wait(lambda: len(self.elements("#story .note")) == 2)
+        self.assertIn("paused", self.text("story"))
+        self.assertEqual(self.ask("page.layout.noteRows"), [])
+
+
 class HostilePageTest(PageTest):
     page = "hostile.html"
 
@@ -403,6 +454,11 @@ class HostilePageTest(PageTest):
         self.assertEqual(len(keys), 3)
         self.assertIn(
             "</script><script>document.title='broken'</script>", keys)
+
+    def test_a_failure_note_of_a_run_that_passed_is_no_alarm(self):
+        self.assertIn("n1: <b>forgiven</b>", self.text("story"))
+        self.assertEqual(self.elements("#story .alarm"), [])
+        self.assertFalse(self.element("to-violation").is_displayed())
 
     def test_details_are_shown_as_text(self):
         self.wait_for_change("position", lambda: self.press(Keys.HOME))

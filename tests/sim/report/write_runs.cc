@@ -5,6 +5,7 @@
 //                   far beyond the bound
 //   hostile.html    keys that contain markup, or are not UTF-8
 //   contested.html  two clients believe in one lock
+//   noted.html      two minutes with thousands of notes, two of them failures
 //
 //   write_runs FOLDER
 
@@ -88,6 +89,7 @@ Recording RecordHostileKeys() {
   world.SubmitToNode(host,
                      Wish("<img src=x onerror=\"document.title='broken'\">"));
   world.SubmitToNode(host, Wish("\xff\xfe{{script}}\xe2\x80\xa8\"'\\&lt;"));
+  world.Annotate(host, "<b>forgiven</b>", /*is_failure=*/true);
   while (world.NextDue() < RealInstant() + absl::Seconds(3)) world.RunNext();
   Recording recording = recorder.Take();
   recording.heading.title = "<b>Hostile</b>";
@@ -108,6 +110,42 @@ Recording RecordTwoHolders() {
   return recording;
 }
 
+void RunUntil(World& world, absl::Duration time) {
+  while (world.NextDue() <= RealInstant() + time) world.RunNext();
+  world.PassTime(RealInstant() + time);
+}
+
+Recording RecordNotes() {
+  ChoiceSource choices(1);
+  World world(WorldOptions(), &choices);
+  Recorder recorder;
+  world.AddWatcher(&recorder, /*listens=*/true);
+  for (uint64_t i = 1; i <= 3; ++i) {
+    HostOptions options;
+    options.node.bootstrap = i == 1;
+    if (i != 1) options.node.seeds = {HostAddress(HostId(1))};
+    world.Start(world.AddHost(options));
+  }
+  for (uint64_t tick = 1; tick <= 6000; ++tick) {
+    RunUntil(world, absl::Milliseconds(20 * tick));
+    const HostId host(tick % 3 + 1);
+    world.Annotate(host, absl::StrCat("read ", tick));
+    if (tick % 250 == 0) world.SubmitToNode(HostId(1), Wish("counter"));
+    if (tick == 2400) world.Pause(HostId(3));
+    if (tick == 2850) world.Resume(HostId(3));
+    if (tick == 2900) world.Annotate(HostId(), "<img src=x> is <b>checked</b>");
+    if (tick == 3000 || tick == 5000) {
+      world.Annotate(HostId(2), absl::StrCat("update ", tick, " is lost"),
+                     /*is_failure=*/true);
+    }
+  }
+  Recording recording = recorder.Take();
+  recording.heading.title = "A counter";
+  recording.heading.verdict = RunVerdict::kFailed;
+  recording.heading.sentence = "n2: update 3000 is lost";
+  return recording;
+}
+
 void Write(const std::string& path, const Recording& recording) {
   std::ofstream file(path, std::ios::binary);
   WritePage(recording, file);
@@ -118,6 +156,7 @@ void WriteAll(const std::string& folder) {
   Write(absl::StrCat(folder, "/failing.html"), RecordFailure());
   Write(absl::StrCat(folder, "/hostile.html"), RecordHostileKeys());
   Write(absl::StrCat(folder, "/contested.html"), RecordTwoHolders());
+  Write(absl::StrCat(folder, "/noted.html"), RecordNotes());
 }
 
 }  // namespace
