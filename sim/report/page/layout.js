@@ -24,7 +24,7 @@ function stack(spans, levelsMax) {
 }
 
 // The rows of locks never change, but each can be hidden. Contested locks come first,
-// then the busiest.
+// then those that the violation names, then the busiest.
 function lockRows(run) {
   const rows = run.keys.map((key) => {
     const of = (spans) => spans.filter((span) => span.key === key);
@@ -43,7 +43,10 @@ function lockRows(run) {
   });
   const contestedAt = (row) => row.contested[0]?.begin ?? Number.MAX_VALUE;
   const uses = (row) => row.holds.length + row.waits.length;
-  return rows.sort((a, b) => contestedAt(a) - contestedAt(b) || uses(b) - uses(a));
+  const words = run.violation === undefined ? [] : run.heading.sentence.split(/[\s,:;]+/);
+  const isNamed = (row) => words.includes(row.key);
+  return rows.sort((a, b) =>
+      contestedAt(a) - contestedAt(b) || isNamed(b) - isNamed(a) || uses(b) - uses(a));
 }
 
 function layOut(run, filter, allLockRows, heightWanted) {

@@ -135,6 +135,10 @@ class FailingPageTest(PageTest):
         self.assertEqual(self.step(), self.ask("page.run.heading.failedStep") + 1)
         self.assertIn("the violation", self.text("story"))
 
+    def test_the_lock_of_the_violation_is_the_first(self):
+        self.assertIn(
+            self.ask("page.layout.locks[0].key"), self.text("sentence").split())
+
     def test_the_failing_step_is_marked_on_its_lane(self):
         x, y = self.point_of(self.step())
         red, green, blue, _ = self.colour_at(x, y)
