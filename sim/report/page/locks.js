@@ -38,13 +38,13 @@ class LockPainter extends Painter {
                        kWaitHeight - 1);
     });
     const ring = (colour) => (x, width) => {
-      context.strokeStyle = colour;
+      context.strokeStyle = colours[colour];
       context.lineWidth = 2;
       context.strokeRect(x, row.y + row.beliefTop - 1, Math.max(width, 3),
                          row.waitTop - row.beliefTop + 1);
     };
-    this.eachSpan(row.excused, view, ring(colours.muted));
-    this.eachSpan(row.contested, view, ring(colours.alarm));
+    this.eachSpan(row.excused, view, ring("muted"));
+    this.eachSpan(row.contested, view, ring("alarm"));
     context.lineWidth = 1;
     context.font = kFont;
   }

@@ -115,7 +115,8 @@ TEST_F(OverlapsTest, ClustersPromiseEachOtherNothing) {
 TEST_F(OverlapsTest, ClocksBeyondTheirBoundExcuseAnOverlap) {
   Believe(1, 0, 9);
   Believe(2, 1, 9);
-  Plan plan;
+  ChoiceSource choices(1);
+  Plan plan = Plan::Draw(&choices);
   plan.judge.clocks_in_bound = false;
   Excuse(HeadingOf(plan, RunResult()).overlap_excuse.c_str());
   EXPECT_THAT(Find(), ElementsAre(Field(&Overlap::excuse,

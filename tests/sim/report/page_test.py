@@ -345,14 +345,13 @@ class CrowdedPageTest(PageTest):
     def test_nothing_is_in_the_colour_of_alarm(self):
         self.assertEqual(self.text("verdict"), "passed")
         self.assertEqual(self.elements("#story .alarm"), [])
-        # Lost messages, too, are drawn as soon as they are in view.
         colours = self.browser.execute_script("""
             const used = new Set();
             page.colours = new Proxy(page.colours, {
               get(colours, name) { used.add(name); return colours[name]; }});
             page.paint();
             return [...used];""")
-        self.assertIn("leader", colours)
+        self.assertIn("lost", colours)
         self.assertNotIn("alarm", colours)
 
     def test_the_first_screen_shows_each_machine_and_the_busiest_lock(self):

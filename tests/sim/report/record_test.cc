@@ -123,6 +123,33 @@ TEST_F(RecordTest, EachKeyOfAGrantHasItsModeAndEndsWithIt) {
   }
 }
 
+TEST_F(RecordTest, ABeliefKnowsWhatExcusesAnOverlap) {
+  Begin();
+  HostOptions apart;
+  apart.node.bootstrap = true;
+  world_->Start(world_->AddHost(apart));
+  Lock(HostId(1), absl::Seconds(5));
+  RunFor(absl::Milliseconds(100));
+  ASSERT_THAT(world_->node(HostId(1))->client().held(), SizeIs(1));
+  const FencingToken first =
+      world_->node(HostId(1))->client().held().begin()->token;
+  AcquireRequest again = {
+      .key = "door", .ttl = absl::Seconds(5), .wait = absl::Seconds(5)};
+  AcquireRequest portable = again;
+  again.holding = {first};
+  world_->SubmitToNode(HostId(1), again);
+  RunFor(absl::Seconds(1));
+  portable.portable.holder = 1;
+  world_->SubmitToNode(HostId(4), portable);
+  RunFor(absl::Seconds(1));
+  const Recording run = recorder_.Take();
+  ASSERT_THAT(run.beliefs, SizeIs(3));
+  EXPECT_THAT(run.beliefs[1].holding, ElementsAre(first.ToString()));
+  EXPECT_FALSE(run.beliefs[1].is_portable);
+  EXPECT_TRUE(run.beliefs[2].is_portable);
+  EXPECT_NE(run.beliefs[2].cluster, run.beliefs[1].cluster);
+}
+
 TEST_F(RecordTest, LostDatagramsAreNeverReceived) {
   NetworkOptions network;
   network.loss = Rate::Percent(100);
