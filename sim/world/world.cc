@@ -523,6 +523,12 @@ void World::Handle(const TurnDue& due) {
   if (!host.node->KnowsWallClock(now, wall))
     Step(due.host, now, WallClockRead{wall});
   StepBatch(due.host, now, batch);
+  if (host.options.is_driven) {
+    for (Watcher* watcher : watchers_) {
+      for (const Event& event : watcher->FinishTurn(*this, due.host))
+        Step(due.host, now, event);
+    }
+  }
   if (!host.has_exited) Step(due.host, now, TurnEnded{});
   if (host.has_exited) {
     Exit(due.host);
@@ -699,7 +705,7 @@ void World::Perform(HostId id, const Action& action) {
           },
           [&](const LeaveCompleted& completed) {
             notices_.push_back({id, completed});
-            host.has_exited = !host.options.outlives_leave;
+            host.has_exited = !host.options.is_driven;
           },
           [](const AnnounceSession&) {},
           [&](const LeaveRefused&) {

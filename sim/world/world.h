@@ -62,8 +62,9 @@ struct HostOptions {
   // By how much its wall clock is ahead. Nothing: it shows anything at each
   // start.
   std::optional<absl::Duration> wall_error = absl::ZeroDuration();
-  // Its process goes on after its node has left, until World::Quit().
-  bool outlives_leave = false;
+  // A watcher runs a real program in its process: see Watcher::FinishTurn().
+  // The process goes on after its node has left, until World::Quit().
+  bool is_driven = false;
 };
 
 struct WorldOptions {
@@ -105,6 +106,9 @@ class Watcher {
   virtual void Stepped(const World&, HostId, const Event&, const Actions&) {}
   // Within a step: the node is not to be looked at.
   virtual void Observed(const World&, HostId, const Observation&) {}
+  // With HostOptions::is_driven, before TurnEnded: the program's part of the
+  // turn. The node handles the returned events in the same turn.
+  virtual std::vector<Event> FinishTurn(const World&, HostId) { return {}; }
   // The process is about to stop.
   virtual void Stopping(const World&, HostId) {}
   // True if the watcher has work to do in that process first, and calls
