@@ -2,7 +2,9 @@ load("//tools/build:room.bzl", "room")
 
 room(
     name = "run",
+    exclude = ["shrink.*"],
     deps = [
+        ":shrink",
         "//engine/agent",
         "//engine/base",
         "//engine/base:random",
@@ -24,4 +26,12 @@ room(
         "//sim/world",
         "//sim/world:describe",
     ],
+)
+
+# Separate, because //tools/simulation shrinks without the rest.
+room(
+    name = "shrink",
+    srcs = ["shrink.cc"],
+    hdrs = ["shrink.h"],
+    deps = ["//sim/world"],
 )

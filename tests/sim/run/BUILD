@@ -13,6 +13,7 @@ room_tests(
         "//sim/judge",
         "//sim/model",
         "//sim/run",
+        "//sim/run:shrink",
         "//sim/world",
     ],
 )
