@@ -38,38 +38,20 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
                               const Endpoints& endpoints,
                               const SeedAddresses& seeds, KeptMemory kept) {
   DriverOptions driver;
-  driver.node = {
-      .seed = seed,
-      .id_mark = options.certificates.empty() ? 0 : IdMarkOf(options.name),
-      .name = options.name,
-      .cluster = options.cluster,
-      .address = endpoints.advertise,
-      .local_addresses = SystemNetwork().Addresses(),
-      .seeds = seeds.others,
-      .founders = options.founders,
-      // Beside a memory of a cluster it says less.
-      .bootstrap = options.bootstrap && !options.force_bootstrap,
-      .force_bootstrap = options.force_bootstrap,
-      .is_own_seed = options.bootstrap_expect.has_value()
-                         ? options.bootstrap_expect == 1
-                         : seeds.is_self_only,
-      .memory = std::move(kept.memory),
-      .keeps_log = kept.keeps_log,
-      .is_agent = options.is_agent,
-      .vote = options.vote,
-      .birth_delay = options.birth_delay,
-      .token_base = TokenCounter::BaseAt(absl::GetCurrentTimeNanos(), seed),
-      .on_split = options.on_split,
-      .on_majority_loss = options.on_majority_loss,
-      .membership = options.membership,
-      .consensus = options.consensus,
-      .lease = options.lease,
-      .observer = options.observer,
-      // A name that is read from a file or a metadata service may end a line.
-      .zone = std::string(absl::StripAsciiWhitespace(options.zone)),
-      .leader_zone =
-          std::string(absl::StripAsciiWhitespace(options.leader_zone)),
-      .await_init = options.await_init};
+  driver.node = ToNodeOptions(options);
+  driver.node.seed = seed;
+  if (!options.certificates.empty())
+    driver.node.id_mark = IdMarkOf(options.name);
+  driver.node.address = endpoints.advertise;
+  driver.node.local_addresses = SystemNetwork().Addresses();
+  driver.node.seeds = seeds.others;
+  driver.node.is_own_seed = options.bootstrap_expect.has_value()
+                                ? options.bootstrap_expect == 1
+                                : seeds.is_self_only;
+  driver.node.memory = std::move(kept.memory);
+  driver.node.keeps_log = kept.keeps_log;
+  driver.node.token_base =
+      TokenCounter::BaseAt(absl::GetCurrentTimeNanos(), seed);
   // A founder without a memory quarantines for its own session_ttl only.
   if (!driver.node.memory.has_value()) {
     driver.node.lease.promise_max = absl::ZeroDuration();
@@ -240,6 +222,30 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateClientParts(
 }
 
 }  // namespace
+
+NodeOptions ToNodeOptions(const CoordinatorOptions& options) {
+  return {
+      .name = options.name,
+      .cluster = options.cluster,
+      .founders = options.founders,
+      // Beside a memory of a cluster it says less.
+      .bootstrap = options.bootstrap && !options.force_bootstrap,
+      .force_bootstrap = options.force_bootstrap,
+      .is_agent = options.is_agent,
+      .vote = options.vote,
+      .birth_delay = options.birth_delay,
+      .on_split = options.on_split,
+      .on_majority_loss = options.on_majority_loss,
+      .membership = options.membership,
+      .consensus = options.consensus,
+      .lease = options.lease,
+      .observer = options.observer,
+      // A name that is read from a file or a metadata service may end a line.
+      .zone = std::string(absl::StripAsciiWhitespace(options.zone)),
+      .leader_zone =
+          std::string(absl::StripAsciiWhitespace(options.leader_zone)),
+      .await_init = options.await_init};
+}
 
 absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
     CoordinatorOptions options, Threading threading) {

@@ -35,6 +35,10 @@ enum class Threading {
   kNone,       // an embedder's event loop calls Driver::Process()
 };
 
+// The node's options, without those that depend on the machine: its seed,
+// addresses, storage and clock.
+NodeOptions ToNodeOptions(const CoordinatorOptions& options);
+
 // Binds, finds the seeds, and starts.
 // Errors: those of Coordinator::Create().
 absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
