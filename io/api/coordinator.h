@@ -137,7 +137,7 @@ class Coordinator : public AsyncCoordinator {
                              Fn fn);
 
  private:
-  friend class CoordinatorPeer;  // tests/io/judge
+  friend class CoordinatorPeer;  // tools/simulation
   friend class Election;
   friend class RunnerScope;
 

@@ -111,6 +111,9 @@ class EngineDriver {
   virtual Answer MakeBackup(bool with_values, Backup& backup) = 0;
   virtual EventLoop* loop() = 0;
   virtual Logger* log() const = 0;  // may be null
+  // What others see as the embedder's client. Empty: the user, the program and
+  // the id of this process.
+  virtual std::string embedder_name() const { return ""; }
   // Null while nothing may be recorded.
   virtual StepRecorder* recorder() { return nullptr; }
 };

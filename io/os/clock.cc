@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "engine/base/check.h"
+#include "io/os/virtual_thread.h"
 
 namespace cachalot {
 namespace {
@@ -48,6 +49,8 @@ Now ClockPair::Advance(const ClockReadings& readings) {
 Clock::Clock() : pair_(ReadKernel()) {}
 
 Now Clock::Read() {
+  if (VirtualThread* const thread = VirtualThread::Current())
+    return thread->ReadClock();
   // Read under the lock: a reading older than the one before would count its
   // interval twice.
   const std::lock_guard lock(mutex_);

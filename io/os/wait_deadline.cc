@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "engine/base/check.h"
+#include "io/os/virtual_thread.h"
 
 namespace cachalot {
 
@@ -20,6 +21,8 @@ int WaitDeadline::PollTimeout() const {
 }
 
 absl::Duration WaitDeadline::MonotonicNow() {
+  if (VirtualThread* const thread = VirtualThread::Current())
+    return absl::Nanoseconds(thread->ReadClock().slow.nanoseconds());
   timespec time;
   CHECK(clock_gettime(CLOCK_MONOTONIC, &time) == 0);
   return absl::DurationFromTimespec(time);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/jobs/job_status.h"
+#include "io/os/virtual_thread.h"
 
 namespace cachalot {
 
@@ -158,9 +159,8 @@ std::vector<CoordinatorRequests::Event> CoordinatorRequests::Wait(
   {
     std::unique_lock lock(mailbox_->mutex);
     // The steady clock does not count suspend.
-    mailbox_->has_changed.wait_for(
-        lock, absl::ToChronoNanoseconds(std::min(timeout, absl::Seconds(1))),
-        [this] { return mailbox_->is_woken; });
+    WaitFor(mailbox_->has_changed, lock, std::min(timeout, absl::Seconds(1)),
+            [this] { return mailbox_->is_woken; });
     mailbox_->is_woken = false;
     arrivals.swap(mailbox_->arrivals);
   }

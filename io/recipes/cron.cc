@@ -4,11 +4,11 @@
 #include <utility>
 #include <variant>
 
-#include "absl/time/clock.h"
 #include "engine/jobs/job_status.h"
 #include "engine/jobs/scheduler.h"
 #include "io/api/work_scope.h"
 #include "io/os/clock.h"
+#include "io/os/virtual_thread.h"
 #include "io/recipes/coordinator_requests.h"
 #include "io/recipes/host_name.h"
 
@@ -55,7 +55,7 @@ class CronDriver {
         scope_.is_draining() && absl::IsFailedPrecondition(error_);
     return is_drained ? absl::OkStatus() : error_;
   }
-  JobTime Now() { return {clock_.Read().fast, absl::Now()}; }
+  JobTime Now() { return {clock_.Read().fast, ReadWallClock()}; }
 
   // Returns whether the scheduler has more to do at once.
   bool CarryOut() {

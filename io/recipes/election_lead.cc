@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "io/api/work_scope.h"
 #include "io/os/escape.h"
+#include "io/os/virtual_thread.h"
 #include "io/recipes/election.h"
 #include "io/recipes/election_term.h"
 #include "io/recipes/overrun_watchdog.h"
@@ -29,6 +30,8 @@ bool MayPass(const absl::Status& status) {
 }
 
 void PauseCampaign(const std::stop_token& stop) {
+  if (VirtualThread* const thread = VirtualThread::Current())
+    return thread->Wait([&] { return stop.stop_requested(); }, kCampaignPause);
   std::mutex mutex;
   std::unique_lock lock(mutex);
   std::condition_variable_any().wait_for(

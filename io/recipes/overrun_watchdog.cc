@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "io/os/escape.h"
 #include "io/os/quiet_thread.h"
+#include "io/os/virtual_thread.h"
 #include "io/service/end_log.h"
 
 namespace cachalot {
@@ -34,9 +35,14 @@ OverrunWatchdog::~OverrunWatchdog() {
     end_.set_value();
   }
   if (thread_.joinable()) thread_.join();
+  if (join_virtual_ != nullptr) join_virtual_();
 }
 
 absl::Status OverrunWatchdog::Start() {
+  if (VirtualThread* const parent = VirtualThread::Current()) {
+    join_virtual_ = parent->Start([this] { Watch(); });
+    return absl::OkStatus();
+  }
   absl::StatusOr<std::thread> thread = StartQuietThread([this] { Watch(); });
   if (!thread.ok()) return thread.status();
   thread_ = *std::move(thread);
@@ -60,8 +66,7 @@ void OverrunWatchdog::Watch() {
                   grant_->loss_reason() == LossReason::kNone);
     if (left <= validity / 4) stop_.request_stop();
     sleep = std::min({left - margin, validity / 50, kWatchdogSleepMax});
-  } while (has_ended_.wait_for(absl::ToChronoNanoseconds(sleep)) ==
-           std::future_status::timeout);
+  } while (!AwaitFuture(has_ended_, sleep));
   SetEndangered(false);
 }
 
@@ -88,6 +93,8 @@ void OverrunWatchdog::React(absl::Duration left) {
     stop_.request_stop();
     return on_overrun_();
   }
+  if (VirtualThread* const thread = VirtualThread::Current())
+    return thread->ExitProcess(text.message);
   // The application's log may buffer its lines, or block.
   PrintWithoutWaiting(text.message);
   // Only one thread may stop a log.

@@ -49,6 +49,7 @@ class OverrunWatchdog {
   const std::future<void> has_ended_ = end_.get_future();
   bool is_endangered_ = false;  // as the service was told; of `thread_`
   std::thread thread_;
+  std::function<void()> join_virtual_;  // in place of `thread_`
 };
 
 }  // namespace cachalot

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "io/os/futex_table.h"
+#include "io/os/virtual_thread.h"
 #include "io/os/wait_deadline.h"
 
 namespace cachalot {
@@ -16,6 +17,8 @@ absl::Status CallGate::ClosedError() const {
 absl::Status CallGate::WaitUntilReady(absl::Duration timeout,
                                       const std::stop_token& stop) {
   if (is_forked()) return ForkedError();
+  if (VirtualThread* const thread = VirtualThread::Current())
+    thread->Checkpoint();
   const auto is_decided = [&] {
     return is_ready_ || is_leaving_ || is_stopped_ || stop.stop_requested();
   };
@@ -28,7 +31,7 @@ absl::Status CallGate::WaitUntilReady(absl::Duration timeout,
   while (!is_decided() && !deadline.has_passed()) {
     // Some part of it: the sum of now and a long time has no representation.
     const absl::Duration part = std::min(deadline.left(), absl::Hours(1));
-    has_changed_.wait_for(lock, absl::ToChronoNanoseconds(part));
+    WaitFor(has_changed_, lock, part, is_decided);
   }
   if (is_stopped_) return ClosedError();
   if (is_leaving_) {

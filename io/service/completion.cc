@@ -4,6 +4,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "io/os/virtual_thread.h"
+
 namespace cachalot {
 
 void Completion::Complete() {
@@ -15,6 +17,11 @@ void Completion::Complete() {
 }
 
 void Completion::Wait() {
+  if (VirtualThread* const thread = VirtualThread::Current()) {
+    thread->Await([this] { return state_.load() == kComplete; },
+                  absl::InfiniteDuration());
+    return thread->Checkpoint();
+  }
   State expected = kPending;
   state_.compare_exchange_strong(expected, kAwaited);
   while (state_.load() != kComplete)

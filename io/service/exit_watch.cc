@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <optional>
 
+#include "io/os/virtual_thread.h"
 #include "io/os/wait_deadline.h"
 
 namespace cachalot {
@@ -21,12 +22,7 @@ void NoteExit() {
 }
 
 bool AwaitUnlessExitIsOverdue(const std::shared_future<absl::Status>& end) {
-  if (exit_deadline.has_value()) {
-    return end.wait_for(absl::ToChronoNanoseconds(exit_deadline->left())) ==
-           std::future_status::ready;
-  }
-  end.wait();
-  return true;
+  return AwaitFuture(end, exit_deadline.value_or(WaitDeadline::Never()).left());
 }
 
 bool IsExiting() { return exit_deadline.has_value(); }

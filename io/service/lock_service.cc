@@ -118,7 +118,9 @@ LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
       address_(driver_->options().address),
       name_(driver_->options().name),
       custodian_(ToAgentLimits(limits),
-                 SharedBytes(process_names_.Describe(geteuid(), getpid())),
+                 SharedBytes(driver_->embedder_name().empty()
+                                 ? process_names_.Describe(geteuid(), getpid())
+                                 : driver_->embedder_name()),
                  driver_.get(), this),
       shutdown_(*driver_) {}
 
