@@ -187,6 +187,7 @@ const std::vector<FolderRule>& FolderRules() {
       {"tools/cli/",
        {"engine/", "io/", "tools/base/", "tools/install/", "tools/agent/",
         "tools/cli/"}},
+      {"tools/simulation/", {"engine/", "io/", "sim/", "tools/simulation/"}},
       {"tools/examples/", {"engine/", "io/", "tools/base/", "tools/examples/"}},
       {"tools/dev/benchmark/",
        {"engine/", "io/", "tools/base/", "tools/dev/harness/agent_cluster.h",

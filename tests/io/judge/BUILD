@@ -10,7 +10,6 @@ room(
     copts = ["-O1"],
     deps = [
         "//engine/base",
-        "//engine/base:random",
         "//engine/locks",
         "//engine/node",
         "//engine/types",
@@ -25,6 +24,7 @@ room(
         "//sim/model",
         "//sim/world",
         "//sim/world:describe",
+        "//tools/simulation:driver",
     ],
 )
 

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
 #include "engine/types/event.h"
 #include "engine/types/instant.h"
 #include "sim/checkers/complaint.h"
@@ -75,9 +76,11 @@ ProcessId Judge::StartProcess(const sim::ClockPair* clock) {
   return process.id;
 }
 
-DriverWatcher* Judge::WatcherOf(ProcessId process) { return &At(process); }
+WorldDriver::Listener* Judge::WatcherOf(ProcessId process) {
+  return &At(process);
+}
 
-void Judge::SetDriver(ProcessId process, VirtualDriver* driver) {
+void Judge::SetDriver(ProcessId process, WorldDriver* driver) {
   At(process).driver = driver;
 }
 
@@ -541,7 +544,12 @@ void Judge::CheckHolding(Process& process, Holding& holding) {
 
 // --- What drivers report ----------------------------------------------------
 
+void Judge::Process::OnUsed() {
+  CHECK(!is_forbidden) << "a child uses its parent's driver";
+}
+
 void Judge::Process::OnLearned(const Event& event) {
+  OnUsed();
   if (life == Life::kKilled) return;
   const std::string text = Describe(event);
   if (!text.empty()) {

@@ -24,10 +24,12 @@
 #include "io/service/grant.h"
 #include "sim/world/clock.h"
 #include "sim/world/trace.h"
-#include "tests/io/judge/virtual_driver.h"
-#include "tests/io/judge/virtual_time.h"
+#include "tools/simulation/driven_world.h"
+#include "tools/simulation/world_driver.h"
 
 namespace cachalot::io_judge {
+
+using sim::RealInstant;
 
 // One process, from its start to its end; the first is 1.
 using ProcessId = StrongId<struct ProcessKind>;
@@ -97,7 +99,7 @@ struct JudgeCounters {
 class Judge {
  public:
   // `time` is not owned and outlives the judge. `log` may be null.
-  Judge(const VirtualTime* time, std::ostream* log)
+  Judge(const DrivenWorld* time, std::ostream* log)
       : time_(time), trace_(log) {}
 
   const std::optional<std::string>& complaint() const { return complaint_; }
@@ -112,9 +114,11 @@ class Judge {
   // `clock`, of its machine, is not owned and outlives the judge.
   ProcessId StartProcess(const sim::ClockPair* clock);
   // What its driver is to report to; lives as long as the judge.
-  DriverWatcher* WatcherOf(ProcessId process);
+  WorldDriver::Listener* WatcherOf(ProcessId process);
+  // This process is a child of fork(): a use of that driver fails a CHECK.
+  void ForbidUse(ProcessId process) { At(process).is_forbidden = true; }
   // Right after the driver was made.
-  void SetDriver(ProcessId process, VirtualDriver* driver);
+  void SetDriver(ProcessId process, WorldDriver* driver);
   void LeaveAsked(ProcessId process) { At(process).is_leaving = true; }
   // Its service is about to stop. The driver is gone when it has.
   void Stopping(ProcessId process) { At(process).life = Life::kStopping; }
@@ -231,13 +235,14 @@ class Judge {
     std::optional<uint64_t> withdraw_by;
   };
 
-  struct Process : public DriverWatcher {
+  struct Process : public WorldDriver::Listener {
     Judge* judge = nullptr;
     ProcessId id;
     Life life = Life::kRunning;
     bool is_leaving = false;
+    bool is_forbidden = false;
     const sim::ClockPair* clock = nullptr;
-    VirtualDriver* driver = nullptr;
+    WorldDriver* driver = nullptr;
     uint64_t turns = 0;
     std::map<RequestId, Asked> asked;
     // Grants, and acquires, of which something is due.
@@ -248,6 +253,7 @@ class Judge {
     void OnAnswered(const AnswerRequest& answer) override;
     void OnNotified(const NotifyHolder& notice) override;
     void OnTurnEnded() override;
+    void OnUsed() override;
   };
 
   struct Call {
@@ -290,7 +296,7 @@ class Judge {
   void CheckStop(const Process& process, Holding& holding);
   void Hash(absl::string_view what);
 
-  const VirtualTime* const time_;
+  const DrivenWorld* const time_;
   sim::Trace trace_;
   sim::TraceHash hash_;
   std::optional<std::string> complaint_;

@@ -58,7 +58,7 @@ std::string Framed(const std::string& frame) {
 
 }  // namespace
 
-LocalProgram::LocalProgram(Judge* judge, const VirtualTime* time,
+LocalProgram::LocalProgram(Judge* judge, const DrivenWorld* time,
                            sim::Chance chance, int number,
                            std::vector<std::string> keys,
                            std::vector<KnownToken>* board)

@@ -15,7 +15,7 @@
 #include "io/os/socket.h"
 #include "sim/world/chance.h"
 #include "tests/io/judge/judge.h"
-#include "tests/io/judge/virtual_time.h"
+#include "tools/simulation/driven_world.h"
 
 namespace cachalot::io_judge {
 
@@ -35,7 +35,7 @@ struct KnownToken {
 class LocalProgram {
  public:
   // `board` is shared by all programs. None is owned.
-  LocalProgram(Judge* judge, const VirtualTime* time, sim::Chance chance,
+  LocalProgram(Judge* judge, const DrivenWorld* time, sim::Chance chance,
                int number, std::vector<std::string> keys,
                std::vector<KnownToken>* board);
 
@@ -90,7 +90,7 @@ class LocalProgram {
   absl::Duration DrawTtl();
 
   Judge* const judge_;
-  const VirtualTime* const time_;
+  const DrivenWorld* const time_;
   sim::Chance chance_;
   const int number_;
   const std::vector<std::string> keys_;

@@ -13,8 +13,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/check.h"
-#include "engine/base/random.h"
-#include "engine/locks/token_counter.h"
 #include "engine/types/address.h"
 #include "engine/types/options.h"
 #include "io/api/coordinator.h"
@@ -23,28 +21,13 @@
 #include "sim/world/chance.h"
 #include "sim/world/choices.h"
 #include "sim/world/clock.h"
-#include "sim/world/network.h"
+#include "sim/world/world.h"
 #include "tests/io/judge/embedder.h"
 #include "tests/io/judge/local_program.h"
-#include "tests/io/judge/virtual_driver.h"
-#include "tests/io/judge/virtual_time.h"
+#include "tools/simulation/driven_world.h"
+#include "tools/simulation/world_driver.h"
 
 namespace cachalot {
-
-// The way in for this test: a coordinator over any driver.
-class CoordinatorPeer {
- public:
-  static std::unique_ptr<Coordinator> Create(
-      std::unique_ptr<EngineDriver> driver, const std::string& local_socket) {
-    CoordinatorOptions options;
-    options.local_socket = local_socket;
-    absl::StatusOr<std::unique_ptr<Coordinator>> coordinator =
-        Coordinator::Over(std::move(driver), /*log=*/nullptr,
-                          std::move(options));
-    CHECK(coordinator.ok()) << coordinator.status().ToString();
-    return *std::move(coordinator);
-  }
-};
 
 namespace io_judge {
 namespace {
@@ -92,8 +75,8 @@ struct Plan {
   bool leaves = false;
   bool forks = false;
   absl::Duration harm_interval;
-  sim::NetworkOptions network;
-  VirtualDriver::Options driver;
+  sim::WorldOptions world;
+  NodeOptions node;
 
   static Plan Draw(Chance chance);
 };
@@ -118,15 +101,16 @@ Plan Plan::Draw(Chance chance) {
   plan.harm_interval =
       chance.Between(absl::Milliseconds(300), absl::Seconds(5));
 
-  plan.network.delay = {
+  plan.world.network.delay = {
       absl::Microseconds(50),
       chance.Between(absl::Microseconds(100), absl::Milliseconds(20)),
       chance.Happens(Rate::Percent(50)) ? Rate::Percent(2) : Rate::Never(),
       absl::Milliseconds(400)};
-  plan.network.loss = Rate::Percent(static_cast<uint32_t>(chance.Below(10)));
-  plan.network.reset = Rate{static_cast<uint32_t>(chance.Below(3000))};
+  plan.world.network.loss =
+      Rate::Percent(static_cast<uint32_t>(chance.Below(10)));
+  plan.world.network.reset = Rate{static_cast<uint32_t>(chance.Below(3000))};
 
-  NodeOptions& node = plan.driver.node;
+  NodeOptions& node = plan.node;
   node.birth_delay = absl::Milliseconds(100);
   node.consensus.heartbeat_interval = absl::Milliseconds(100);
   node.consensus.election_timeout = absl::Milliseconds(500);
@@ -139,15 +123,16 @@ Plan Plan::Draw(Chance chance) {
       chance.Between(absl::Milliseconds(500), absl::Seconds(5));
   node.lease.rate_bound_ppm =
       chance.Pick(std::vector<int64_t>{1000, 0, 10000, 100000});
-  plan.driver.scheduling = {
+  plan.world.scheduling = {
       absl::Microseconds(1),
       chance.Between(absl::Microseconds(20), absl::Milliseconds(2)),
       Rate{static_cast<uint32_t>(chance.Below(5000))}, absl::Milliseconds(50)};
-  plan.driver.short_turn =
+  plan.world.short_turn =
       Rate::Percent(static_cast<uint32_t>(chance.Below(40)));
-  plan.driver.stale_turn = Rate{static_cast<uint32_t>(chance.Below(5000))};
-  plan.driver.staleness_max =
-      chance.Between(absl::Milliseconds(1), absl::Seconds(2));
+  plan.world.stale_turn = Rate{static_cast<uint32_t>(chance.Below(5000))};
+  plan.world.staleness = {
+      absl::ZeroDuration(),
+      chance.Between(absl::Milliseconds(1), absl::Seconds(2))};
   return plan;
 }
 
@@ -155,17 +140,18 @@ Plan Plan::Draw(Chance chance) {
 struct Host {
   int number = 0;  // from 1
   Address address;
-  std::unique_ptr<sim::ClockPair> clock;
+  sim::HostId id;
   std::vector<std::unique_ptr<LocalProgram>> programs;
   int started = 0;  // processes
 
   ProcessId process;
   std::string socket;
   std::unique_ptr<Coordinator> coordinator;  // null: none runs
-  VirtualDriver* driver = nullptr;
+  WorldDriver* driver = nullptr;
   Embedder* embedder = nullptr;
   bool is_leaving = false;
   bool is_cut = false;
+  RealInstant stalled_until;
 };
 
 class Run {
@@ -173,7 +159,7 @@ class Run {
   Run(uint64_t seed, std::ostream* log)
       : choices_(seed),
         plan_(Plan::Draw(Chance(&choices_, "plan"))),
-        time_(plan_.network, &choices_),
+        time_(plan_.world, &choices_),
         judge_(&time_, log),
         nemesis_(&choices_, "nemesis"),
         callers_(&choices_, "callers") {}
@@ -189,6 +175,7 @@ class Run {
   void Leave(Host& host);
   void StartAgain(Host& host);
   void Fork(Host& host);
+  void Stall(Host& host, absl::Duration time);
   void Cut(Host& host, bool cuts);
   void PlanEmbedder(Host& host);
   void PlanProgram(Host& host, LocalProgram& program);
@@ -200,7 +187,7 @@ class Run {
   sim::ChoiceSource choices_;
   const Plan plan_;
   const SocketFolder folder_;
-  VirtualTime time_;
+  DrivenWorld time_;
   Judge judge_;
   Chance nemesis_;
   Chance callers_;
@@ -218,13 +205,15 @@ class Run {
 void Run::AddHost(int number) {
   auto host = std::make_unique<Host>();
   host->number = number;
-  host->address = Address::V4(10, 0, 0, static_cast<uint8_t>(number), 7946);
   Chance chance(&choices_, "clock", static_cast<uint64_t>(number));
-  const int64_t bound = plan_.driver.node.lease.rate_bound_ppm;
+  const int64_t bound = plan_.node.lease.rate_bound_ppm;
   const int64_t offset = chance.Between(int64_t{1}, int64_t{1} << 40);
-  host->clock = std::make_unique<sim::ClockPair>(
-      sim::ClockPair{sim::Clock(offset, chance.Around0(-bound, bound)),
-                     sim::Clock(offset, chance.Around0(-bound, bound))});
+  host->id = time_.world().AddHost(
+      {.node = plan_.node,
+       .clock = {sim::Clock(offset, chance.Around0(-bound, bound)),
+                 sim::Clock(offset, chance.Around0(-bound, bound))},
+       .is_driven = true});
+  host->address = sim::HostAddress(host->id);
   for (int i = 0; i < plan_.programs; ++i) {
     const int program = number * 10 + i;
     host->programs.push_back(std::make_unique<LocalProgram>(
@@ -236,35 +225,29 @@ void Run::AddHost(int number) {
 }
 
 void Run::Start(Host& host) {
-  VirtualDriver::Options options = plan_.driver;
-  const uint64_t number =
-      static_cast<uint64_t>(host.number * 1000 + host.started);
-  options.node.seed =
-      Random(Chance(&choices_, "process", number).Seed(), "process", number)
-          .Next();
-  options.node.name = absl::StrCat("n", host.number);
-  options.node.address = host.address;
-  options.node.token_base =
-      TokenCounter::BaseAt(1 + time_.now().nanoseconds(), options.node.seed);
+  NodeOptions& node = time_.world().node_options(host.id);
+  node.seeds.clear();
   const bool founds = host.number == 1 && host.started == 0;
-  options.node.bootstrap = founds;
-  options.node.is_own_seed = plan_.hosts == 1;
+  node.bootstrap = founds;
+  node.is_own_seed = plan_.hosts == 1;
   for (const std::unique_ptr<Host>& other : hosts_) {
     if (!founds && other.get() != &host) {
-      options.node.seeds.push_back(other->address);
+      node.seeds.push_back(other->address);
     }
   }
   ++host.started;
-  host.process = judge_.StartProcess(host.clock.get());
+  host.process = judge_.StartProcess(&time_.world().clock(host.id));
   host.socket = absl::StrCat(folder_.path(), "/", host.process.value());
   host.is_leaving = false;
-  auto driver = std::make_unique<VirtualDriver>(
-      std::move(options), &time_, host.clock.get(),
-      Chance(&choices_, "turn", host.process.value()),
-      judge_.WatcherOf(host.process));
+  auto driver = std::make_unique<WorldDriver>(&time_, host.id,
+                                              judge_.WatcherOf(host.process));
   host.driver = driver.get();
   judge_.SetDriver(host.process, host.driver);
-  host.coordinator = CoordinatorPeer::Create(std::move(driver), host.socket);
+  CoordinatorOptions options;
+  options.local_socket = host.socket;
+  host.coordinator = CoordinatorPeer::Create(std::move(driver), /*log=*/nullptr,
+                                             std::move(options))
+                         .value();
   embedders_.push_back(std::make_unique<Embedder>(
       &judge_, host.coordinator.get(), host.process,
       Chance(&choices_, "embedder", host.process.value()), plan_.keys));
@@ -317,7 +300,7 @@ void Run::Fork(Host& host) {
   int ends[2];
   CHECK(pipe(ends) == 0);
   const auto in_child = [&] {
-    host.driver->ForbidUse();
+    judge_.ForbidUse(host.process);
     std::string wrong = host.embedder->TryInherited();
     host.coordinator.reset();
     if (wrong.empty() && judge_.complaint().has_value()) {
@@ -338,18 +321,28 @@ void Run::Fork(Host& host) {
   judge_.Forked(host.process, wrong);
 }
 
+void Run::Stall(Host& host, absl::Duration time) {
+  sim::World& world = time_.world();
+  if (!world.IsPaused(host.id)) world.Pause(host.id);
+  host.stalled_until = std::max(host.stalled_until, time_.now() + time);
+  time_.At(host.stalled_until, [this, &host, &world] {
+    if (world.IsPaused(host.id) && host.stalled_until <= time_.now())
+      world.Resume(host.id);
+  });
+}
+
 void Run::Cut(Host& host, bool cuts) {
   host.is_cut = cuts;
   const bool one_way = cuts && nemesis_.Happens(Rate::Percent(30));
   for (const std::unique_ptr<Host>& other : hosts_) {
     if (other.get() == &host) continue;
     if (!cuts) {
-      time_.network().Mend(time_.now(), host.address, other->address);
-      time_.network().Mend(time_.now(), other->address, host.address);
+      time_.world().network().Mend(time_.now(), host.address, other->address);
+      time_.world().network().Mend(time_.now(), other->address, host.address);
       continue;
     }
-    time_.network().Cut(host.address, other->address);
-    if (!one_way) time_.network().Cut(other->address, host.address);
+    time_.world().network().Cut(host.address, other->address);
+    if (!one_way) time_.world().network().Cut(other->address, host.address);
   }
 }
 
@@ -373,7 +366,7 @@ void Run::PlanProgram(Host& host, LocalProgram& program) {
                                   [&host, process = host.process] {
                                     if (host.coordinator == nullptr) return;
                                     if (host.process == process)
-                                      host.driver->Poke();
+                                      host.driver->Wake();
                                   });
                 }
                 PlanProgram(host, program);
@@ -402,7 +395,7 @@ void Run::DoHarm() {
             absl::Milliseconds(5),
             nemesis_.Pick(std::vector<absl::Duration>{
                 absl::Milliseconds(300), absl::Seconds(2), absl::Seconds(9)}));
-        host.driver->Stall(std::min(stall, harm_end_ - time_.now()));
+        Stall(host, std::min(stall, harm_end_ - time_.now()));
       }
       return;
     case 1:
@@ -440,7 +433,7 @@ void Run::DoHarm() {
 
 void Run::FallSilent() {
   is_silent_ = true;
-  time_.network().MendAll(time_.now());
+  time_.world().network().MendAll(time_.now());
   for (const std::unique_ptr<Host>& host : hosts_) {
     host->embedder->Rest();
     for (const auto& program : host->programs) {
@@ -450,8 +443,9 @@ void Run::FallSilent() {
 }
 
 void Run::RunFor(absl::Duration time) {
-  time_.RunUntil(time_.now() + time,
-                 [this] { return judge_.complaint().has_value(); });
+  const RealInstant end = time_.now() + time;
+  while (!judge_.complaint().has_value() && time_.RunNext(end)) {
+  }
 }
 
 Verdict Run::Go() {
