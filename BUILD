@@ -11,3 +11,10 @@ alias(
     actual = "//io/include:cachalot",
     visibility = ["//visibility:public"],
 )
+
+# What a test links that simulates a cluster: #include "cachalot/simulation.h".
+alias(
+    name = "simulation",
+    actual = "//tools/simulation:library",
+    visibility = ["//visibility:public"],
+)

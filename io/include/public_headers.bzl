@@ -5,8 +5,8 @@ def _public_headers_impl(ctx):
     for source in ctx.files.srcs:
         folder, _, name = source.short_path.split("/")[-3:]
 
-        # io/ is how the library is built; engine/ is a word of its own.
-        path = "cachalot/" + ("" if folder == "io" else folder + "/") + name
+        # io/ and tools/ are how the library is built; engine/ is a word of its own.
+        path = "cachalot/" + ("engine/" if folder == "engine" else "") + name
         output = ctx.actions.declare_file(path)
         ctx.actions.run_shell(
             inputs = [source],
@@ -15,7 +15,7 @@ def _public_headers_impl(ctx):
                 's|^#include "io/[a-z]+/|#include "cachalot/|',
                 's|^#include "engine/[a-z]+/|#include "cachalot/engine/|',
                 # An embedder's own io/log.h may well have this guard, too.
-                "s/^(#ifndef|#define|#endif  \\/\\/) (IO|ENGINE)_[A-Z]+_([A-Z_]+_H_)$/\\1 CACHALOT_\\2_\\3/",
+                "s/^(#ifndef|#define|#endif  \\/\\/) (IO|ENGINE|TOOLS)_[A-Z]+_([A-Z_]+_H_)$/\\1 CACHALOT_\\2_\\3/",
             ),
             arguments = [source.path, output.path],
             mnemonic = "PublicHeader",
@@ -31,7 +31,7 @@ public_headers = rule(
     attrs = {
         "srcs": attr.label_list(
             allow_files = [".h"],
-            doc = "Headers of the folders of //io and //engine.",
+            doc = "Headers of the folders of //io, //engine and //tools.",
         ),
     },
     doc = "Copies \"io/ROOM/x.h\" to \"cachalot/x.h\" and \"engine/ROOM/x.h\" to \"cachalot/engine/x.h\".",

@@ -1,6 +1,7 @@
+load("//io/include:public_headers.bzl", "public_headers")
 load("//tools/build:room.bzl", "room")
 
-# The library that runs users' code on a simulated cluster.
+# The library that runs users' code on a simulated cluster. See README.md.
 
 _DRIVER = [
     "driven_world",
@@ -21,5 +22,42 @@ room(
         "//io/service",
         "//sim/world",
         "//sim/world:describe",
+    ],
+)
+
+room(
+    name = "simulation",
+    exclude = [name + ".*" for name in _DRIVER],
+    deps = [
+        ":driver",
+        "//io/api",
+        "//io/os",
+        "//io/recipes",
+        "//sim/report:recorder",
+        "//sim/report/page",
+        "//sim/run:shrink",
+        "//sim/world",
+        "//sim/world:describe",
+    ],
+)
+
+public_headers(
+    name = "header",
+    srcs = ["simulation.h"],
+    visibility = ["//tools/install:__pkg__"],
+)
+
+# As //:simulation.
+cc_library(
+    name = "library",
+    hdrs = [":header"],
+    includes = ["."],
+    visibility = [
+        "//:__pkg__",
+        "//tools/install:__pkg__",
+    ],
+    deps = [
+        ":simulation",
+        "//:cachalot",
     ],
 )
