@@ -11,6 +11,13 @@ archive(
     library = "//:cachalot",
 )
 
+archive(
+    name = "simulation_archive",
+    archive_name = "libcachalot-simulation.a",
+    beside = "//:cachalot",
+    library = "//:simulation",
+)
+
 cc_import(
     name = "whole_archive",
     alwayslink = True,
@@ -96,6 +103,7 @@ genrule(
     )
     for name in [
         "cachalot-shared.pc",
+        "cachalot-simulation.pc",
         "cachalot.pc",
         "cachalotConfig.cmake",
         "cachalotConfigVersion.cmake",
@@ -153,14 +161,17 @@ filegroup(
         ":NOTICES",
         ":archive",
         ":cachalot-shared.pc",
+        ":cachalot-simulation.pc",
         ":cachalot.pc",
         ":cachalotConfig.cmake",
         ":cachalotConfigVersion.cmake",
         ":cachalot_files",
         ":libcachalot.so",
         ":manual",
+        ":simulation_archive",
         "//io/include:headers",
         "//tools/python",
+        "//tools/simulation:header",
     ],
     visibility = ["//tools/install/debian:__pkg__"],
 )

@@ -2,9 +2,16 @@
 
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
 
+def _linker_inputs(library):
+    return library[CcInfo].linking_context.linker_inputs.to_list() if library else []
+
 def _archive_impl(ctx):
     objects = []
-    for linker_input in ctx.attr.library[CcInfo].linking_context.linker_inputs.to_list():
+    left_out = [linker_input.owner for linker_input in _linker_inputs(ctx.attr.beside)]
+    for linker_input in _linker_inputs(ctx.attr.library):
+        if linker_input.owner in left_out:
+            continue
+
         # What is not ours comes from Debian, as archives of its own.
         if linker_input.owner.workspace_name != ctx.label.workspace_name:
             continue
@@ -36,6 +43,7 @@ archive = rule(
     implementation = _archive_impl,
     attrs = {
         "archive_name": attr.string(mandatory = True, doc = "libX.a"),
+        "beside": attr.label(providers = [CcInfo], doc = "A library whose objects are in another archive."),
         "library": attr.label(mandatory = True, providers = [CcInfo]),
         "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),
     },

@@ -56,15 +56,15 @@ put() {
   install -m "${mode}" "$@" "${folder}/" || fail "cannot write to ${folder}"
 }
 
-put 644 include/cachalot io/include/cachalot/*.h
+put 644 include/cachalot {io/include,tools/simulation}/cachalot/*.h
 put 644 include/cachalot/engine io/include/cachalot/engine/*.h
-put 644 lib "${here}/libcachalot.a"
+put 644 lib "${here}"/libcachalot{,-simulation}.a
 put 755 lib "${here}/libcachalot.so"
 mv -f "${to}/lib/libcachalot.so" "${to}/lib/libcachalot.so.${version}"
 ln -sf "libcachalot.so.${version}" "${to}/lib/libcachalot.so.0"
 ln -sf libcachalot.so.0 "${to}/lib/libcachalot.so"
 put 644 lib/python3/dist-packages/cachalot tools/python/cachalot/*
-put 644 lib/pkgconfig "${here}"/cachalot{,-shared}.pc
+put 644 lib/pkgconfig "${here}"/cachalot{,-shared,-simulation}.pc
 put 644 lib/cmake/cachalot "${here}"/cachalotConfig*.cmake
 put 644 share/doc/cachalot tools/agent/http/openapi.yaml "${here}/NOTICES"
 "${here}/manual.sh" "${to}/share/doc/cachalot/manual" || fail "cannot write to ${to}/share/doc"

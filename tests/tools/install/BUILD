@@ -7,6 +7,7 @@ sh_test(
     data = [
         "outside.cc",
         "outside_cmake.txt",
+        "outside_simulation.cc",
         "//tests/io/api:c_program_test.c",
         "//tools/install",
     ],

@@ -7,6 +7,7 @@ set -euo pipefail
 
 readonly install="${PWD}/tools/install/install"
 readonly outside="${PWD}/tests/tools/install/outside.cc"
+readonly simulated="${PWD}/tests/tools/install/outside_simulation.cc"
 readonly c_program="${PWD}/tests/io/api/c_program_test.c"
 readonly cmake_lists="${PWD}/tests/tools/install/outside_cmake.txt"
 readonly prefix="${TEST_TMPDIR}/prefix"
@@ -48,7 +49,7 @@ headers_name_nothing_but_each_other() {
   local line
   line="$(grep -rnE '#include "(io|engine|sim|tools)/' "${prefix}/include")" &&
     fail "${line}"
-  line="$(grep -rnE '^#(ifndef|define) (IO|ENGINE)_' "${prefix}/include")" &&
+  line="$(grep -rnE '^#(ifndef|define) (IO|ENGINE|TOOLS)_' "${prefix}/include")" &&
     fail "${line}"
   return 0
 }
@@ -88,12 +89,29 @@ builds_with_pkg_config() {
 builds_with_cmake() {
   mkdir -p "${work}/cmake" && cd "${work}/cmake"
   cp "${outside}" outside.cc
+  cp "${simulated}" .
   cp "${cmake_lists}" CMakeLists.txt
   cmake -S . -B build -DCMAKE_PREFIX_PATH="${prefix}" > cmake.log 2>&1 ||
     fail "$(cat cmake.log)"
   cmake --build build > cmake.log 2>&1 || fail "$(cat cmake.log)"
   expect_output "locked with cachalot *" build/shared
   expect_output "locked with cachalot *" build/static
+  expect_output "2 seeds passed with * ticks" build/simulated
+}
+
+links_the_simulation_with_pkg_config() {
+  cd "${work}/cmake"
+  # shellcheck disable=SC2046
+  g++ build/CMakeFiles/scenario.dir/outside_simulation.cc.o -o simulated \
+      $(pkg-config --libs cachalot-simulation) || fail "does not link the simulation"
+  expect_output "2 seeds passed with * ticks" env LD_LIBRARY_PATH="${prefix}/lib" ./simulated
+}
+
+production_has_no_simulation() {
+  local found
+  found="$(nm -C "${prefix}"/lib/libcachalot.{a,so} 2> /dev/null |
+    grep -E 'cachalot::(sim::|Simulat)' || true)"
+  [[ -z "${found}" ]] || fail "the library has $(head -5 <<< "${found}")"
 }
 
 exports_what_the_c_header_declares() {
@@ -228,6 +246,8 @@ programs_are_there_with_their_pages
 completes_commands_and_their_options
 builds_with_pkg_config
 builds_with_cmake
+links_the_simulation_with_pkg_config
+production_has_no_simulation
 cmake_accepts_an_earlier_version_and_refuses_a_later_one
 exports_what_the_c_header_declares
 exports_nothing_but_the_api
