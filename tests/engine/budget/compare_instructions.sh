@@ -35,29 +35,40 @@ build() {
   )
 }
 
-# count NAME CLIENTS PAIRS
-count() {
-  local valgrind=(valgrind --quiet --tool=callgrind --callgrind-out-file="${scratch}/counts")
-  if [[ "$2" == agent ]]; then
-    "${valgrind[@]}" "${scratch}/$1_agent" agent --bind=127.0.0.1:0 --bootstrap --state-dir= \
-      --socket="${scratch}/socket" --no-busy-poll 2>/dev/null &
-    local agent=$! status=0
-    "${scratch}/client" "${scratch}/socket" "$3" || status=$?
-    kill "${agent}"
-    wait "${agent}"
-    ((status == 0)) || exit "${status}"
-  else
-    "${valgrind[@]}" --toggle-collect='cachalot::Node::Step(*' \
-      "${scratch}/$1" "$2" "$(($3 / $2))" >/dev/null
-  fi
-  sed -n 's/^totals: //p' "${scratch}/counts"
+readonly callgrind=(valgrind --quiet --tool=callgrind --callgrind-out-file="${scratch}/counts")
+
+total() { sed -n 's/^totals: //p' "${scratch}/counts"; }
+
+# count_nodes NAME CLIENTS PAIRS
+count_nodes() {
+  "${callgrind[@]}" --toggle-collect='cachalot::Node::Step(*' \
+    "${scratch}/$1" "$2" "$(($3 / $2))" >/dev/null
+  total
+}
+
+# A new member does more in each step for some seconds, so those are not counted.
+count_agent() {
+  "${callgrind[@]}" "${scratch}/$1_agent" agent --bind=127.0.0.1:0 --bootstrap --state-dir= \
+    --socket="${scratch}/socket" --no-busy-poll &>/dev/null &
+  local agent=$! status=0
+  { "${scratch}/client" "${scratch}/socket" 16384 &&
+    callgrind_control --zero "${agent}" &>/dev/null &&
+    "${scratch}/client" "${scratch}/socket" 16384; } || status=$?
+  kill "${agent}"
+  wait "${agent}"
+  ((status == 0)) || exit "${status}"
+  echo "$(($(total) / 16384))"
 }
 
 # The difference of two runs leaves out the bootstrap and the first pairs.
 per_pair() {
+  if [[ "$2" == agent ]]; then
+    count_agent "$1"
+    return
+  fi
   local long short
-  long="$(count "$1" "$2" 12288)"
-  short="$(count "$1" "$2" 8192)"
+  long="$(count_nodes "$1" "$2" 12288)"
+  short="$(count_nodes "$1" "$2" 8192)"
   echo "$(((long - short) / 4096))"
 }
 
