@@ -22,7 +22,8 @@ def tidy(files, scratch):
     if any(source.endswith("_test.cc") for source in sources):
         # The analyzer takes seconds for each test, on paths through GoogleTest's macros.
         command.append("--checks=-clang-analyzer-*")
-    command += ["--", "-std=c++20", "-iquote", ".", "-isystem", "io/include"]
+    command += ["--", "-std=c++20", "-iquote", "."]
+    command += ["-isystem", "io/include", "-isystem", "tools/simulation"]  # the public headers
     # Skips the bodies of templates that nothing instantiates, which are the libraries'.
     command.append("-fdelayed-template-parsing")
     # With the default of 225,000, the analyzer spends minutes on paths through libraries.

@@ -62,7 +62,7 @@ void RunContext::Fail(sim::HostId host, absl::string_view what) {
   if (what.empty()) what = "Fail() was called";
   world().Annotate(host, what, /*is_failure=*/true);
   story_.failure = {
-      std::string(what),
+      absl::StrCat(what),
       absl::StrCat(" at ", FormatNow(),
                    host == sim::HostId() ? "" : " on " + sim::HostName(host))};
 }

@@ -151,7 +151,7 @@ bool Simulation::Sleep(TimeSpan time, const std::stop_token& stop) {
   const auto is_stopped = [&stop] { return stop.stop_requested(); };
   if (SimulatedTask* const task = SimulatedTask::Current()) {
     // A pause that strikes here counts as time that it has slept.
-    const absl::Time end = Now() + absl::Duration(time);
+    const absl::Time end = Now() + static_cast<absl::Duration>(time);
     task->Checkpoint();
     task->Wait(is_stopped, end - Now());
   } else if (run_.phase_ == SeedRun::Phase::kInScript) {
@@ -221,7 +221,7 @@ void Simulation::Deploy(int machine) {
 }
 
 void Simulation::Revoke(TextView key) {
-  run_.Inject([this, key = std::string(key)] {
+  run_.Inject([this, key = absl::StrCat(key)] {
     run_.cluster_.Revoke(key, /*avoided=*/HostId());
   });
 }

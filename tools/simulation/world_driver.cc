@@ -93,6 +93,8 @@ void WorldDriver::Wake() {
 
 // --- Turns -------------------------------------------------------------------
 
+// A callback that throws ends the program, as on a real driver's thread.
+// NOLINTNEXTLINE(bugprone-exception-escape)
 void WorldDriver::Stepped(const sim::World& world, sim::HostId /*host*/,
                           const Event& event, const Actions& actions) noexcept {
   is_in_turn_ = true;

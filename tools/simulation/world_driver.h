@@ -65,6 +65,7 @@ class WorldDriver final : public NodeDriver, private sim::Watcher {
 
  private:
   bool is_running() const { return !last_node_.has_value(); }
+  // NOLINTNEXTLINE(bugprone-exception-escape)
   void Stepped(const sim::World& world, sim::HostId host, const Event& event,
                const Actions& actions) noexcept override;
   std::vector<Event> FinishTurn(const sim::World& world,
