@@ -10,8 +10,7 @@
 namespace cachalot {
 namespace {
 
-using std::chrono_literals::operator""ms;
-using std::chrono_literals::operator""s;
+using namespace std::chrono_literals;
 
 class Bank {
  public:
