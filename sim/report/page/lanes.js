@@ -84,7 +84,7 @@ class LanesPainter extends NotePainter {
     context.globalAlpha = 0.16;
     this.eachSpan(run.downsOf[lane.host], view, band(colours.down, ""));
     context.globalAlpha = 1;
-    this.eachSpan(run.cutsOf[lane.host], view, band("transparent", "cut off"));
+    this.eachSpan(run.cutsOf[lane.host], view, band("transparent", "links cut"));
     this.eachSpan(run.pausesOf[lane.host], view, band("transparent", "paused"));
     this.eachSpan(run.downsOf[lane.host], view, band("transparent", "down"));
   }
