@@ -63,6 +63,11 @@ void World::AddWatcher(Watcher* watcher, bool listens) {
   if (listens) listeners_.push_back(watcher);
 }
 
+void World::RemoveWatcher(Watcher* watcher) {
+  std::erase(watchers_, watcher);
+  std::erase(listeners_, watcher);
+}
+
 // --- Machines and processes --------------------------------------------------
 
 HostId World::AddHost(HostOptions options) {

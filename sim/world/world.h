@@ -162,6 +162,8 @@ class World {
   // Not owned; outlives the world. `listens`: also call Stepping(), Noted(),
   // Intervened() and Annotated().
   void AddWatcher(Watcher* watcher, bool listens = false);
+  // Not within a step.
+  void RemoveWatcher(Watcher* watcher);
 
   // --- Machines and processes ------------------------------------------------
 

@@ -1,6 +1,8 @@
 #ifndef TOOLS_SIMULATION_HANG_WATCH_H_
 #define TOOLS_SIMULATION_HANG_WATCH_H_
 
+#include <sys/types.h>
+
 #include <atomic>
 #include <cstdint>
 #include <future>
@@ -12,8 +14,9 @@
 namespace cachalot {
 
 // Ends the test program with a message if the simulation makes no progress in
-// real time. The blocked code refers to the test's variables, so the test
-// cannot go on. A core dump or a debugger shows where it has blocked.
+// real time, or if the tasks of one run sleep for that long in total. The
+// blocked code refers to the test's variables, so the test cannot go on. A core
+// dump or a debugger shows where it has blocked.
 class HangWatch {
  public:
   explicit HangWatch(absl::Duration patience);
@@ -21,17 +24,13 @@ class HangWatch {
   HangWatch(const HangWatch&) = delete;
   HangWatch& operator=(const HangWatch&) = delete;
 
-  void BeginSeed(uint64_t seed) {
-    seed_ = seed;
-    NoteProgress(0);
-  }
-  // Code on `machine` is about to run. 0: code that is no task.
-  void NoteProgress(int machine) {
-    machine_.store(machine, std::memory_order_relaxed);
-    has_progress_.store(true, std::memory_order_relaxed);
-  }
-  // While the library works for long, as it may for a page.
-  void set_resting(bool is_resting) { is_resting_ = is_resting; }
+  void BeginRun(uint64_t seed);
+  // Between runs the library may work for long, for example on a page.
+  void EndRun() { is_in_run_ = false; }
+  void NoteProgress() { has_progress_.store(true, std::memory_order_relaxed); }
+  // The calling thread is a task on `machine`, and runs until EndTask().
+  void BeginTask(int machine);
+  void EndTask() { task_thread_ = 0; }
 
   // Any thread. Prints `what` with the seed and how to repeat it.
   [[noreturn]] void Abort(absl::string_view what) const;
@@ -40,9 +39,11 @@ class HangWatch {
   void Watch(absl::Duration patience);
 
   std::atomic<uint64_t> seed_ = 0;
-  std::atomic<int> machine_ = 0;
+  std::atomic<bool> is_in_run_ = false;
   std::atomic<bool> has_progress_ = false;
-  std::atomic<bool> is_resting_ = false;
+  std::atomic<pid_t> task_thread_ = 0;     // 0: no task runs
+  std::atomic<int> machine_ = 0;           // of the last task
+  std::atomic<int64_t> looks_asleep_ = 0;  // in this run
   std::promise<void> end_;
   const std::future<void> has_ended_ = end_.get_future();
   std::thread thread_;

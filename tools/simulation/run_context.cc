@@ -88,7 +88,7 @@ void RunContext::RunDeferred() {
 }
 
 void RunContext::CountStep(sim::HostId host) {
-  watch_.NoteProgress(static_cast<int>(host.value()));
+  watch_.NoteProgress();
   if (std::exchange(last_step_at_, now()) != now()) steps_at_once_ = 0;
   if (++steps_at_once_ < kStepsAtOnceMax) return;
   Fail(host,

@@ -37,6 +37,7 @@ SeedRun::SeedRun(const SimulationOptions* options, uint64_t seed,
                  sim::ChoiceSource* choices, HangWatch* watch,
                  sim::Watcher* recorder)
     : seed_(seed),
+      recorder_(recorder),
       context_(options, choices, watch),
       injector_(&context_),
       cluster_(&context_, &injector_) {
@@ -49,7 +50,7 @@ void SeedRun::LimitTo(absl::Duration time) {
 }
 
 SeedOutcome SeedRun::Play(const std::function<void(Simulation&)>& scenario) {
-  context_.watch().BeginSeed(seed_);
+  context_.watch().BeginRun(seed_);
   Simulation simulation(*this);
   context_.Guard(
       HostId(), [&] { scenario(simulation); }, [] { return true; });
@@ -77,15 +78,17 @@ void SeedRun::Run(Simulation::Program program,
   }
   injector_.Stop();
   cluster_.ShutDown();
-  cluster_.KillAll();
-  context_.watch().NoteProgress(0);
+  // The page of a failed run ends at the failure.
+  if (context_.has_failed()) context_.world().RemoveWatcher(recorder_);
+  cluster_.EndAll();
+  context_.watch().NoteProgress();
   phase_ = Phase::kAfterRun;
 }
 
 void SeedRun::Advance(sim::RealInstant end, absl::FunctionRef<bool()> is_done) {
   phase_ = Phase::kScheduling;
   cluster_.RunUntil(end, is_done);
-  context_.watch().NoteProgress(0);
+  context_.watch().NoteProgress();
   phase_ = Phase::kInScript;
   if (context_.has_failed() && std::uncaught_exceptions() == 0)
     throw RunInterrupted();
@@ -95,7 +98,7 @@ void SeedRun::Inject(DrivenWorld::Action fault) {
   context_.CheckThread();
   if (phase_ == Phase::kBeforeRun || phase_ == Phase::kAfterRun)
     return Fail("a fault needs a running cluster: inject it in Run()'s script");
-  if (!IsCallerDead() && !context_.has_failed())
+  if (!IsCallerDead() && !context_.has_failed() && !cluster_.is_shutting_down())
     context_.Defer(std::move(fault));
   if (SimulatedTask* const task = SimulatedTask::Current()) {
     task->YieldIfNeeded();

@@ -53,6 +53,7 @@ class SeedRun {
   void Fail(absl::string_view what);
 
   const uint64_t seed_;
+  sim::Watcher* const recorder_;
   RunContext context_;
   FaultInjector injector_;
   SimulatedCluster cluster_;

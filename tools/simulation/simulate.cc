@@ -127,11 +127,10 @@ class Campaign {
  private:
   SeedOutcome Play(sim::ChoiceSource& choices, sim::Watcher* recorder = nullptr,
                    std::optional<absl::Duration> limit = std::nullopt) {
-    watch_.set_resting(false);
     SeedRun run(&options_, seed_, &choices, &watch_, recorder);
     if (limit.has_value()) run.LimitTo(*limit);
     SeedOutcome outcome = run.Play(scenario_);
-    watch_.set_resting(true);
+    watch_.EndRun();
     return outcome;
   }
 

@@ -95,7 +95,7 @@ void SimulatedCluster::Bootstrap(Simulation::Program program) {
 void SimulatedCluster::RunUntil(sim::RealInstant end,
                                 absl::FunctionRef<bool()> is_done) {
   while (!context_.has_failed()) {
-    context_.watch().NoteProgress(0);
+    context_.watch().NoteProgress();
     if (Supervise()) continue;
     if (context_.has_deferred()) {
       context_.RunDeferred();
@@ -141,21 +141,36 @@ bool SimulatedCluster::Supervise() {
 void SimulatedCluster::ShutDown() {
   if (context_.has_failed()) return;
   is_shutting_down_ = true;
+  program_ = nullptr;
   Heal();
-  context_.world().NoteIntervention("the run ends: all processes shut down");
+  context_.world().NoteIntervention("the run ends: all programs shut down");
   for (const HostId host : context_.world().hosts()) {
-    Resume(host);
-    RequestShutdown(host);
+    At(host).downtime = absl::ZeroDuration();
+    if (process(host) == nullptr) {
+      Start(host);
+    } else {
+      Resume(host);
+      process(host)->RequestShutdown();
+      After(context_.options().grace, host, [this, host] {
+        context_.Fail(
+            host,
+            absl::StrCat("the program has not returned ",
+                         absl::FormatDuration(context_.options().grace),
+                         " after its shutdown token, although all faults have "
+                         "ended. It is deadlocked, or ignores that token"));
+      });
+    }
   }
   RunUntil(sim::RealInstant::Never(), [this] {
-    return absl::c_all_of(
-        machines_, [](const Machine& it) { return it.process == nullptr; });
+    return absl::c_none_of(machines_, [](const Machine& it) {
+      return it.process != nullptr && it.process->runs_program();
+    });
   });
 }
 
-void SimulatedCluster::KillAll() {
+void SimulatedCluster::EndAll() {
   for (const HostId host : context_.world().hosts())
-    End(host, /*is_orderly=*/false);
+    End(host, /*is_orderly=*/!context_.has_failed());
 }
 
 bool SimulatedCluster::HaveAllReturned() const {
@@ -203,7 +218,6 @@ void SimulatedCluster::After(absl::Duration delay, HostId host,
 }
 
 void SimulatedCluster::Start(HostId host) {
-  if (is_shutting_down_) return;
   Machine& machine = At(host);
   ++machine.changes;
   machine.process =
@@ -223,15 +237,6 @@ void SimulatedCluster::Replace(HostId host, bool is_orderly,
                                absl::Duration downtime) {
   End(host, is_orderly);
   After(downtime, host, [this, host] { Start(host); });
-}
-
-void SimulatedCluster::RequestShutdown(HostId host) {
-  if (process(host) == nullptr || process(host)->is_shutting_down()) return;
-  process(host)->RequestShutdown();
-  After(context_.options().grace, host, [this, host] {
-    context_.Note(host, "the program has not returned within its grace period");
-    Replace(host, /*is_orderly=*/false, At(host).downtime);
-  });
 }
 
 // --- Faults ------------------------------------------------------------------
@@ -288,7 +293,6 @@ void SimulatedCluster::Crash(HostId host) {
 }
 
 void SimulatedCluster::Restart(HostId host, bool loses_directory) {
-  if (is_shutting_down_) return;
   Crash(host);
   if (loses_directory) context_.world().WipeDisk(host);
   context_.NoteFault(
@@ -303,7 +307,14 @@ void SimulatedCluster::Deploy(HostId host, absl::Duration downtime) {
   context_.world().NoteIntervention(text);
   context_.NoteFault(text);
   At(host).downtime = downtime;
-  RequestShutdown(host);
+  process(host)->RequestShutdown();
+  // Another fault may be what delays the program, so this is no failure.
+  After(context_.options().grace, host, [this, host] {
+    if (is_shutting_down_) return;
+    context_.NoteFault(
+        absl::StrCat(HostName(host), " is killed after its grace period"));
+    Replace(host, /*is_orderly=*/false, At(host).downtime);
+  });
 }
 
 void SimulatedCluster::Revoke(const std::string& key, HostId avoided) {

@@ -29,12 +29,15 @@ class SimulatedCluster {
   void Bootstrap(Simulation::Program program);
   // Runs tasks and the world until `end`, until `is_done`, or until a failure.
   void RunUntil(sim::RealInstant end, absl::FunctionRef<bool()> is_done);
-  // Ends all faults, and shuts down all processes.
+  // Ends all faults, and waits until each program has returned after its
+  // shutdown token. A member without a program replaces each process that has
+  // ended, so that the last program still has a quorum.
   void ShutDown();
-  void KillAll();
+  void EndAll();
 
   // Null if none runs there.
   SimulatedProcess* process(sim::HostId host) { return At(host).process.get(); }
+  bool is_shutting_down() const { return is_shutting_down_; }
   bool HaveAllReturned() const;
   // All processes run, and the cluster tolerates as many failures as it did
   // after the bootstrap.
@@ -69,7 +72,6 @@ class SimulatedCluster {
   void Start(sim::HostId host);
   void End(sim::HostId host, bool is_orderly);
   void Replace(sim::HostId host, bool is_orderly, absl::Duration downtime);
-  void RequestShutdown(sim::HostId host);
   // Replaces one process that has ended by itself. False if there is none.
   bool Supervise();
   // The fewest that a member reports, or -1 while one of them is not ready.
@@ -78,7 +80,7 @@ class SimulatedCluster {
   RunContext& context_;
   ProgramWatcher& watcher_;
   sim::Chance order_;            // of tasks that are ready together
-  Simulation::Program program_;  // null during the bootstrap
+  Simulation::Program program_;  // null at the bootstrap and at the end
   std::vector<Machine> machines_;
   std::vector<SimulatedTask*> ready_;  // kept for its memory
   int64_t tolerated_at_first_ = 0;

@@ -68,6 +68,7 @@ void SimulatedProcess::WriteLog(const LogRecord& record) {
 // --- Tasks -------------------------------------------------------------------
 
 void SimulatedProcess::Run(const Simulation::Program* program) {
+  has_program_ = true;
   // Each process has its own copy of what the program has captured by value.
   StartTask(
       [this, run = *program] {
@@ -157,6 +158,12 @@ void SimulatedProcess::End(bool is_orderly) {
   if (UnwindTasks()) {
     coordinator_ = nullptr;
   } else {
+    if (!context_.has_failed()) {
+      context_.NoteFault(absl::StrCat(
+          "a task on ", sim::HostName(host_),
+          " cannot be unwound, so some of its destructors never run: it waits "
+          "in a destructor, or does not rethrow in catch (...)"));
+    }
     // Its destructor would wait for the calls of that task.
     log_->Stop(absl::ZeroDuration());
     KeepForever(std::shared_ptr<Coordinator>(std::move(coordinator_)));
@@ -172,7 +179,6 @@ bool SimulatedProcess::UnwindTasks() {
     for (size_t i = tasks_.size(); i-- > 0;) {
       SimulatedTask& task = *tasks_[i];
       if (!task.IsReady()) continue;
-      context_.watch().NoteProgress(static_cast<int>(host_.value()));
       task.Resume();
       has_run = true;
     }

@@ -44,6 +44,7 @@ class SimulatedProcess final : private SimulatedTask::Owner,
   void End(bool is_orderly);
 
   bool is_shutting_down() const { return shutdown_.stop_requested(); }
+  bool runs_program() const { return has_program_ && !has_returned_; }
   bool has_returned() const { return has_returned_; }
   // The library has ended it, because its leader's work did not stop.
   bool has_exited() const { return has_exited_; }
@@ -84,6 +85,7 @@ class SimulatedProcess final : private SimulatedTask::Owner,
   bool has_session_ = false;
   bool is_paused_ = false;
   bool was_paused_ = false;
+  bool has_program_ = false;
   bool has_returned_ = false;
   bool has_exited_ = false;
 };

@@ -19,7 +19,9 @@ SimulatedTask::SimulatedTask(RunContext* context, Owner* owner,
       thread_([this, run = std::move(run)] {
         MakeCurrent();
         if (is_killed_) return;
+        context_.watch().BeginTask(static_cast<int>(owner_.host().value()));
         context_.Guard(owner_.host(), run, [this] { return !is_killed_; });
+        context_.watch().EndTask();
       }) {}
 
 bool SimulatedTask::IsReady() const {
@@ -28,7 +30,11 @@ bool SimulatedTask::IsReady() const {
   return !is_killed_ && wake_at_ <= context_.now();
 }
 
-void SimulatedTask::Yield() { thread_.Park(); }
+void SimulatedTask::Yield() {
+  context_.watch().EndTask();
+  thread_.Park();
+  context_.watch().BeginTask(static_cast<int>(owner_.host().value()));
+}
 
 void SimulatedTask::YieldIfNeeded() {
   if (is_killed_ || context_.has_deferred() || context_.has_failed()) Yield();
@@ -52,9 +58,13 @@ void SimulatedTask::Wait(absl::FunctionRef<bool()> is_ready,
 void SimulatedTask::Await(absl::FunctionRef<bool()> is_ready,
                           absl::Duration timeout) {
   awaited_.emplace(is_ready);
-  if (timeout < kTimedWaitMax)
-    wake_at_ = context_.now() + std::max(timeout, absl::ZeroDuration());
-  thread_.Park();
+  // Rounded up, or a wait for a fraction of a nanosecond would take no time.
+  if (timeout < kTimedWaitMax) {
+    wake_at_ =
+        context_.now() + absl::Ceil(std::max(timeout, absl::ZeroDuration()),
+                                    absl::Nanoseconds(1));
+  }
+  Yield();
   awaited_.reset();
   wake_at_ = sim::RealInstant::Never();
 }

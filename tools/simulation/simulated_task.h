@@ -47,7 +47,10 @@ class SimulatedTask final : public VirtualThread {
   bool IsReady() const;
   // When it is ready at the latest.
   sim::RealInstant wake_at() const { return wake_at_; }
-  void Resume() { thread_.Resume(); }
+  void Resume() {
+    thread_.Resume();
+    context_.watch().EndTask();  // if it is stuck
+  }
   bool has_ended() const { return thread_.has_ended(); }
   // From now on it is unwound wherever it can be.
   void Kill() { is_killed_ = true; }

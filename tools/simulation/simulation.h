@@ -50,15 +50,16 @@ struct SimulationOptions {
   // `state_dir` only choose what survives a restart.
   CoordinatorOptions member = DurableMember();
   absl::Time start_time = absl::FromUnixSeconds(1735689600);  // 2025-01-01 UTC
-  // How long a program has after its `shutdown` token, before it is killed.
+  // How long a program has to return after its `shutdown` token. After that, a
+  // deploy kills it, and the end of the run counts it as a failure.
   TimeSpan grace = absl::Seconds(30);
   // Runs each seed twice, and fails if the two runs differ.
   bool verify = false;
   // Where to write the page of the failed run, or else of the last run. Empty:
   // only a failed run gets a page, in a temporary file.
   std::string page = {};
-  // Real time. If your code neither returns nor calls the simulation for so
-  // long, the test program aborts with a message.
+  // Real time. If your code blocks outside the simulation for so long in one
+  // run, the test program aborts with a message.
   TimeSpan patience = absl::Seconds(10);
 
   static CoordinatorOptions DurableMember();
@@ -76,7 +77,7 @@ class Simulation {
   // Bootstraps the cluster, and runs `program` on each machine, again after
   // each restart. The run lasts until `script` returns. Without a script, it
   // lasts for `duration`, or until all programs have returned. Then the faults
-  // end, and all processes are shut down. Call it once.
+  // end, and each program must return at its `shutdown` token. Call it once.
   //
   // A crash unwinds each task by an exception that is no std::exception. So
   // destructors run, but their calls of Cachalot have no effect.

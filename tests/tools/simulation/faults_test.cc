@@ -168,9 +168,11 @@ TEST(SimulatedFaultTest, ADeployKillsAProgramThatIgnoresIt) {
   std::vector<absl::Time> starts;
   ExpectPasses(WithoutFaults(), [&](Simulation& sim) {
     sim.Run(
-        [&](Coordinator&, const std::stop_token&) {
-          if (sim.machine() == 1) starts.push_back(sim.Now());
-          sim.Sleep(absl::InfiniteDuration());
+        [&](Coordinator&, const std::stop_token& shutdown) {
+          if (sim.machine() != 1) return;
+          starts.push_back(sim.Now());
+          sim.Sleep(absl::InfiniteDuration(),
+                    starts.size() == 1 ? std::stop_token() : shutdown);
         },
         [&] {
           sim.Sleep(1s);
@@ -180,6 +182,49 @@ TEST(SimulatedFaultTest, ADeployKillsAProgramThatIgnoresIt) {
   });
   ASSERT_EQ(starts.size(), 2);
   EXPECT_EQ(starts[1] - starts[0], absl::Seconds(1 + 30 + 1));
+}
+
+// The watchdog's last sleeps are fractions of a nanosecond.
+TEST(SimulatedFaultTest, AnOverrunAfterARevocationReachesItsHandler) {
+  SimulationOptions options = WithoutFaults();
+  options.seeds = 8;
+  ExpectPasses(options, [](Simulation& sim) {
+    int overruns = 0;
+    sim.Run(
+        [&](Coordinator& cluster, const std::stop_token& shutdown) {
+          const auto work = [&](const HeldLock&, const std::stop_token& stop) {
+            sim.Sleep(absl::InfiniteDuration(), stop);
+            sim.Sleep(12s, shutdown);
+          };
+          Election(&cluster, "it", {.on_overrun = [&] { ++overruns; }})
+              .Lead(work, shutdown)
+              .IgnoreError();
+        },
+        [&] {
+          sim.Sleep(5s);
+          sim.Revoke("election/it");
+          sim.Sleep(15s);
+        });
+    EXPECT_EQ(overruns, 1);
+  });
+}
+
+TEST(SimulatedFaultTest, TheClusterServesEachProgramUntilItHasReturned) {
+  ExpectPasses(WithoutFaults(), [](Simulation& sim) {
+    bool is_granted = false;
+    sim.Run(
+        [&](Coordinator& cluster, const std::stop_token& shutdown) {
+          sim.Sleep(absl::InfiniteDuration(), shutdown);
+          if (sim.machine() == 1) {
+            sim.Sleep(5s);
+            sim.Partition({1});  // too late to have an effect
+            is_granted = cluster.Lock("key", 5s).ok();
+          }
+          cluster.Drain(10s).IgnoreError();
+        },
+        [&] { sim.Crash(2); });
+    EXPECT_TRUE(is_granted);
+  });
 }
 
 TEST(SimulatedFaultTest, SeedsInjectEachKindThatIsEnabledAndNoOther) {

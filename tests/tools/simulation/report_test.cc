@@ -13,6 +13,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "tests/tools/simulation/helpers.h"
 #include "tests/tools/simulation/mistakes.h"
@@ -104,6 +105,46 @@ TEST(SimulationReportTest, ALoopWithoutTimeIsAFailure) {
               HasSubstr("no simulated time passes"));
 }
 
+TEST(SimulationReportTest, AProgramThatNeverReturnsIsAFailure) {
+  EXPECT_THAT(FailureOf([](Simulation& sim, Coordinator& cluster) {
+                if (sim.machine() != 1) return;
+                const HeldLock first =
+                    cluster.Lock("key", 5s, {.renew = true}).value();
+                cluster.Lock("key", 5s).IgnoreError();
+              }),
+              HasSubstr("has not returned 30s after its shutdown token"));
+}
+
+TEST(SimulationReportTest, ThePageEndsAtTheFailure) {
+  const SimulationResult result =
+      Simulate(WithoutFaults(), [](Simulation& sim) {
+        sim.Run([&](Coordinator& cluster, const std::stop_token&) {
+          const HeldLock lock = cluster.Lock("key", 5s).value();
+          sim.Fail("planted");
+        });
+      });
+  const std::string page = ReadWholeFile(result.page);
+  EXPECT_NE(page.find("planted"), std::string::npos);
+  EXPECT_EQ(page.find("\"crashes\""), std::string::npos);
+  EXPECT_EQ(page.find("its process is gone"), std::string::npos);
+}
+
+TEST(SimulationReportTest, ATaskThatWasNotUnwoundIsNamed) {
+  const SimulationResult result =
+      Simulate(WithoutFaults(), [](Simulation& sim) {
+        sim.Run(
+            [&](Coordinator&, const std::stop_token& shutdown) {
+              const absl::Cleanup flush = [&] { sim.Sleep(5s, shutdown); };
+            },
+            [&] {
+              sim.Sleep(1s);
+              sim.Crash(2);
+              sim.Fail("planted");
+            });
+      });
+  EXPECT_THAT(result.report, HasSubstr("a task on n2 cannot be unwound"));
+}
+
 TEST(SimulationReportTest, MisuseIsExplained) {
   EXPECT_THAT(Simulate({}, [](Simulation&) {}).failure,
               HasSubstr("call Simulation::Run()"));
@@ -133,6 +174,18 @@ TEST(SimulationReportDeathTest, CodeThatBlocksOutsideGetsAMessage) {
                    },
                    {.first_seed = 7, .patience = 2s}),
                "seed 7 failed: a task on n2 has blocked outside");
+}
+
+TEST(SimulationReportDeathTest, ShortRealSleepsAddUp) {
+  EXPECT_DEATH(FailureOf(
+                   [](Simulation& sim, Coordinator& cluster) {
+                     while (sim.machine() == 2) {
+                       cluster.Lock("key", 5s).IgnoreError();
+                       std::this_thread::sleep_for(20ms);
+                     }
+                   },
+                   {.patience = 2s}),
+               "a task on n2 has blocked outside");
 }
 
 TEST(SimulationReportDeathTest, AThreadOfTheProgramGetsAMessage) {
