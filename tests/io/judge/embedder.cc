@@ -319,11 +319,13 @@ void Embedder::Release(Holding& holding) {
   const CallId call = judge_->Ask(process_, Door::kEmbedder,
                                   absl::StrCat("release ", holding.key));
   holding.lock->ReleaseAsync(Answering(call));
+  judge_->GaveUp(holding);
 }
 
 void Embedder::GiveUp(Holding& holding) {
   judge_->GivingUp(holding);
   holding.lock.reset();
+  judge_->GaveUp(holding);
 }
 
 void Embedder::Detach(Holding& holding) {

@@ -361,6 +361,13 @@ void Judge::GivingUp(Holding& holding) {
   MustBeReleased(holding.process, holding.token);
 }
 
+// At once, because the engine's notice would trip it within the next turn.
+void Judge::GaveUp(const Holding& holding) {
+  if (!holding.stop.has_value() || holding.stop->stop_requested()) return;
+  Complain(sim::Say(NameOf(holding.process), "'s holder of ", holding.key,
+                    " is not stopped, though the lock is given up"));
+}
+
 void Judge::Detaching(Holding& holding) { holding.is_detached = true; }
 
 void Judge::MustBeReleased(ProcessId id, FencingToken token) {

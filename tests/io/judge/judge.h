@@ -168,6 +168,7 @@ class Judge {
   void Uses(ProcessId process, const std::shared_ptr<HeldLock>& use);
   // The handle is about to be released or destroyed.
   void GivingUp(Holding& holding);
+  void GaveUp(const Holding& holding);
   void Detaching(Holding& holding);
   // The holder's callback was called.
   void Told(Holding& holding, const LockChange& change);
