@@ -58,7 +58,8 @@ SeedOutcome SeedRun::Play(const std::function<void(Simulation&)>& scenario) {
     Fail("the scenario has tested nothing: call Simulation::Run() in it");
   return {.story = context_.TakeStory(),
           .hash = context_.world().hash(),
-          .simulated = context_.now() - sim::RealInstant()};
+          .simulated = context_.now() - sim::RealInstant(),
+          .is_finished = is_finished_};
 }
 
 void SeedRun::Run(Simulation::Program program,
@@ -77,7 +78,7 @@ void SeedRun::Run(Simulation::Program program,
     phase_ = Phase::kScheduling;
   }
   injector_.Stop();
-  cluster_.ShutDown();
+  is_finished_ = cluster_.ShutDown();
   // The page of a failed run ends at the failure.
   if (context_.has_failed()) context_.world().RemoveWatcher(recorder_);
   cluster_.EndAll();

@@ -17,6 +17,7 @@ struct SeedOutcome {
   RunStory story;
   uint64_t hash = 0;  // of all steps and notes
   absl::Duration simulated;
+  bool is_finished = true;  // each program has returned at the end
 };
 
 // One call of the user's scenario, and the state behind its Simulation.
@@ -58,6 +59,7 @@ class SeedRun {
   FaultInjector injector_;
   SimulatedCluster cluster_;
   Phase phase_ = Phase::kBeforeRun;
+  bool is_finished_ = true;
 };
 
 }  // namespace cachalot

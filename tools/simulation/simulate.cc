@@ -105,6 +105,7 @@ class Campaign {
       sim::ChoiceSource choices(seed_);
       const SeedOutcome outcome = Play(choices);
       result_.simulated += outcome.simulated;
+      if (!outcome.is_finished) result_.unfinished_seeds.push_back(seed_);
       if (outcome.story.failure.has_value() || options_.verify) Repeat(outcome);
     }
     if (!result_.ok()) {
@@ -115,6 +116,14 @@ class Campaign {
     }
     result_.report =
         absl::StrCat(seeds, seeds == 1 ? " seed" : " seeds", " passed");
+    if (!result_.unfinished_seeds.empty()) {
+      absl::StrAppend(
+          &result_.report, "\n  but in ", result_.unfinished_seeds.size(),
+          " of them, first in seed ", result_.unfinished_seeds.front(),
+          ", a program had not returned ", absl::FormatDuration(options_.grace),
+          " after its shutdown token at the end of the run. It is stuck, or "
+          "needs a longer `grace`");
+    }
     if (!options_.page.empty()) {
       sim::ChoiceSource choices(seed_);
       sim::Recorder recorder;
@@ -263,7 +272,8 @@ SimulationResult Simulate(const SimulationOptions& options,
   } else {
     result.failure = result.report = absl::StrCat("cannot simulate: ", fault);
   }
-  if (!result.ok()) std::cerr << result.report << '\n';
+  if (!result.ok() || !result.unfinished_seeds.empty())
+    std::cerr << result.report << '\n';
   return result;
 }
 

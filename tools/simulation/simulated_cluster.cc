@@ -138,8 +138,8 @@ bool SimulatedCluster::Supervise() {
   return false;
 }
 
-void SimulatedCluster::ShutDown() {
-  if (context_.has_failed()) return;
+bool SimulatedCluster::ShutDown() {
+  if (context_.has_failed()) return true;
   is_shutting_down_ = true;
   program_ = nullptr;
   Heal();
@@ -151,21 +151,20 @@ void SimulatedCluster::ShutDown() {
     } else {
       Resume(host);
       process(host)->RequestShutdown();
-      After(context_.options().grace, host, [this, host] {
-        context_.Fail(
-            host,
-            absl::StrCat("the program has not returned ",
-                         absl::FormatDuration(context_.options().grace),
-                         " after its shutdown token, although all faults have "
-                         "ended. It is deadlocked, or ignores that token"));
-      });
     }
   }
-  RunUntil(sim::RealInstant::Never(), [this] {
+  const auto have_all_ended = [this] {
     return absl::c_none_of(machines_, [](const Machine& it) {
       return it.process != nullptr && it.process->runs_program();
     });
-  });
+  };
+  RunUntil(context_.now() + context_.options().grace, have_all_ended);
+  if (context_.has_failed() || have_all_ended()) return true;
+  for (const HostId host : context_.world().hosts()) {
+    if (process(host) != nullptr && process(host)->runs_program())
+      context_.Note(host, "the program has not returned within `grace`");
+  }
+  return false;
 }
 
 void SimulatedCluster::EndAll() {
@@ -308,7 +307,6 @@ void SimulatedCluster::Deploy(HostId host, absl::Duration downtime) {
   context_.NoteFault(text);
   At(host).downtime = downtime;
   process(host)->RequestShutdown();
-  // Another fault may be what delays the program, so this is no failure.
   After(context_.options().grace, host, [this, host] {
     if (is_shutting_down_) return;
     context_.NoteFault(

@@ -31,8 +31,9 @@ class SimulatedCluster {
   void RunUntil(sim::RealInstant end, absl::FunctionRef<bool()> is_done);
   // Ends all faults, and waits until each program has returned after its
   // shutdown token. A member without a program replaces each process that has
-  // ended, so that the last program still has a quorum.
-  void ShutDown();
+  // ended, so that the last program still has a quorum. False if the grace
+  // period has ended first.
+  bool ShutDown();
   void EndAll();
 
   // Null if none runs there.

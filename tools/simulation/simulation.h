@@ -50,8 +50,7 @@ struct SimulationOptions {
   // `state_dir` only choose what survives a restart.
   CoordinatorOptions member = DurableMember();
   absl::Time start_time = absl::FromUnixSeconds(1735689600);  // 2025-01-01 UTC
-  // How long a program has to return after its `shutdown` token. After that, a
-  // deploy kills it, and the end of the run counts it as a failure.
+  // How long a program has after its `shutdown` token, before it is killed.
   TimeSpan grace = absl::Seconds(30);
   // Runs each seed twice, and fails if the two runs differ.
   bool verify = false;
@@ -77,7 +76,7 @@ class Simulation {
   // Bootstraps the cluster, and runs `program` on each machine, again after
   // each restart. The run lasts until `script` returns. Without a script, it
   // lasts for `duration`, or until all programs have returned. Then the faults
-  // end, and each program must return at its `shutdown` token. Call it once.
+  // end, and `shutdown` trips in each process. Call it once.
   //
   // A crash unwinds each task by an exception that is no std::exception. So
   // destructors run, but their calls of Cachalot have no effect.
@@ -139,6 +138,8 @@ struct SimulationResult {
   std::string page;                 // its path
   std::string report;               // all of these, as Simulate() prints them
   absl::Duration simulated;         // in all seeds together
+  // At their end, a program had to be killed. That is printed, but no failure.
+  std::vector<uint64_t> unfinished_seeds;
 };
 
 std::ostream& operator<<(std::ostream& out, const SimulationResult& result);

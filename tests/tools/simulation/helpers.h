@@ -35,6 +35,7 @@ inline void ExpectPasses(const SimulationOptions& options,
                          const std::function<void(Simulation&)>& scenario) {
   const SimulationResult result = Simulate(options, scenario);
   EXPECT_TRUE(result.ok()) << result;
+  EXPECT_TRUE(result.unfinished_seeds.empty()) << result;
 }
 
 inline std::string ReadWholeFile(const std::string& path) {

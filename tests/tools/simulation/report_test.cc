@@ -105,14 +105,20 @@ TEST(SimulationReportTest, ALoopWithoutTimeIsAFailure) {
               HasSubstr("no simulated time passes"));
 }
 
-TEST(SimulationReportTest, AProgramThatNeverReturnsIsAFailure) {
-  EXPECT_THAT(FailureOf([](Simulation& sim, Coordinator& cluster) {
-                if (sim.machine() != 1) return;
-                const HeldLock first =
-                    cluster.Lock("key", 5s, {.renew = true}).value();
-                cluster.Lock("key", 5s).IgnoreError();
-              }),
-              HasSubstr("has not returned 30s after its shutdown token"));
+TEST(SimulationReportTest, AProgramThatDoesNotReturnIsReportedButPasses) {
+  SimulationOptions options = WithoutFaults();
+  options.seeds = 3;
+  options.duration = 1s;
+  testing::internal::CaptureStderr();
+  const SimulationResult result = Simulate(options, [](Simulation& sim) {
+    sim.Run([&](Coordinator&, const std::stop_token&) {
+      sim.Sleep(sim.seed() == 2 ? 40s : 20s);
+    });
+  });
+  EXPECT_THAT(testing::internal::GetCapturedStderr(),
+              HasSubstr("first in seed 2, a program had not returned 30s"));
+  EXPECT_TRUE(result.ok());
+  EXPECT_THAT(result.unfinished_seeds, testing::ElementsAre(2));
 }
 
 TEST(SimulationReportTest, ThePageEndsAtTheFailure) {
