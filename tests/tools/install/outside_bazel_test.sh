@@ -57,10 +57,16 @@ cc_binary(
     name = "outside",
     deps = [":program"],
 )
+
+cc_binary(
+    name = "simulated",
+    srcs = ["outside_simulation.cc"],
+    deps = ["@cachalot//:simulation"],
+)
 TEXT
 echo '#error "not this one"' > engine/types/ids.h
 cp engine/types/ids.h io/telemetry/log.h
-cp "${outside}" outside.cc
+cp "${outside}" "${tree}/tests/tools/install/outside_simulation.cc" .
 printf 'build --cxxopt=-std=c++20\nbuild --nosandbox_debug\n' > .bazelrc
 [[ -z "${CACHALOT_OUTSIDE_CACHE:-}" ]] ||
   echo "build --disk_cache=${CACHALOT_OUTSIDE_CACHE}" >> .bazelrc
@@ -74,11 +80,12 @@ trap 'run_bazel shutdown' EXIT
 case "${what}" in
   compile)
     # The library itself is analysed: its labels and visibility are in order.
-    run_bazel build --nobuild //:outside
-    run_bazel build --output_groups=compilation_outputs //:program
+    run_bazel build --nobuild //:outside //:simulated
+    run_bazel build --output_groups=compilation_outputs //:program //:simulated
     ;;
   run | conda)
-    run_bazel build //:outside
+    run_bazel build //:outside //:simulated
+    bazel-bin/simulated
     output="$(bazel-bin/outside)"
     [[ "${output}" == "locked with cachalot "* ]] || {
       echo "FAILED: ${output}"
