@@ -98,10 +98,11 @@ def _define(names):
             )
 
 def cachalot_deps():
-    """What @cachalot//:cachalot needs, and what Bazel 4.2 or 7 itself would fetch."""
+    """What @cachalot//:cachalot and //:simulation need, and what Bazel 4.2 or 7 itself would fetch."""
     _define([
         "com_github_google_flatbuffers",
         "com_google_absl",
+        "nlohmann_json",
         "openssl",
         "remote_coverage_tools",
         "rules_cc",
@@ -120,7 +121,6 @@ def cachalot_development_deps():
         "com_google_benchmark",
         "com_google_googletest",
         "libevent",
-        "nlohmann_json",
         "rapidcheck",
         "rapidjson",
         "tomlplusplus",
