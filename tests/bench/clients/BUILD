@@ -1,3 +1,5 @@
+load("//tools/build:room.bzl", "room")
+
 # See measure.py.
 sh_binary(
     name = "clients",
@@ -15,15 +17,14 @@ sh_binary(
     ],
 )
 
+room(
+    name = "pairs_main",
+    deps = ["//io/api"],
+)
+
 # For tests/engine/budget/compare_instructions.sh.
 cc_binary(
     name = "pairs",
     testonly = True,
-    srcs = ["pairs.cc"],
-    deps = [
-        "//io/api",
-        "@com_google_absl//absl/status",
-        "@com_google_absl//absl/status:statusor",
-        "@com_google_absl//absl/strings",
-    ],
+    deps = [":pairs_main"],
 )

@@ -45,14 +45,24 @@ room_tests(
     ],
 )
 
+room(
+    name = "bench_body",
+    srcs = ["bench.cc"],
+    hdrs = [],
+    alwayslink = True,
+    deps = [
+        ":mistakes",
+        "//:simulation",
+        "@com_google_benchmark//:benchmark",
+    ],
+)
+
 # Separate from //tests/bench, which includes our own headers.
 cc_binary(
     name = "bench",
     testonly = True,
-    srcs = ["bench.cc"],
     deps = [
-        ":mistakes",
-        "//:simulation",
+        ":bench_body",
         "@com_google_benchmark//:benchmark_main",
     ],
 )
