@@ -52,6 +52,7 @@ _REQUEST_PATH = ["engine/" + name for name in ["agent", "client", "consensus", "
     for name in ["driver", "local", "os", "service"]
 ] + ["sim/" + name for name in ["checkers", "clients", "judge", "model", "world"]] + [
     "tools/agent/http",
+    "tools/agent/http_wire",
     "tools/agent/json",
 ]
 _MORE_INLINING = [

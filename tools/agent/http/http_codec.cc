@@ -8,78 +8,23 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/check.h"
-#include "tools/agent/http/http_message.h"
 #include "tools/agent/http/replies.h"
-#include "tools/agent/http/request_parser.h"
 #include "tools/agent/http/requests.h"
 #include "tools/agent/http/stream_codec.h"
+#include "tools/agent/http_wire/http_message.h"
+#include "tools/agent/http_wire/request_parser.h"
+#include "tools/agent/http_wire/response_head.h"
 
 namespace cachalot::tools {
 namespace {
 
-// How the response to a request is framed.
-struct Framing {
-  static Framing Of(const HttpRequest& request) {
-    return {.closes = !request.keeps_alive,
-            .is_http_1_0 = request.is_http_1_0,
-            .has_body = request.method != "HEAD"};
-  }
-
-  bool closes = true;
-  bool is_http_1_0 = false;
-  bool has_body = true;
-};
-
-const char* ReasonPhrase(HttpStatus status) {
-  switch (status) {
-    case HttpStatus::kOk:
-      return "OK";
-    case HttpStatus::kAccepted:
-      return "Accepted";
-    case HttpStatus::kBadRequest:
-      return "Bad Request";
-    case HttpStatus::kForbidden:
-      return "Forbidden";
-    case HttpStatus::kNotFound:
-      return "Not Found";
-    case HttpStatus::kMethodNotAllowed:
-      return "Method Not Allowed";
-    case HttpStatus::kRequestTimeout:
-      return "Request Timeout";
-    case HttpStatus::kConflict:
-      return "Conflict";
-    case HttpStatus::kContentTooLarge:
-      return "Payload Too Large";
-    case HttpStatus::kTooManyRequests:
-      return "Too Many Requests";
-    case HttpStatus::kHeadersTooLarge:
-      return "Request Header Fields Too Large";
-    case HttpStatus::kUnavailable:
-      return "Service Unavailable";
-    case HttpStatus::kGatewayTimeout:
-      return "Gateway Timeout";
-  }
-  return "";
-}
-
 void AppendResponse(std::string& bytes, const HttpResponse& response,
                     const Framing& framing, absl::Time now) {
-  const int code = static_cast<int>(response.status);
-  absl::StrAppend(&bytes, "HTTP/1.1 ", code, " ", ReasonPhrase(response.status),
-                  absl::FormatTime("\r\nDate: %a, %d %b %Y %H:%M:%S GMT", now,
-                                   absl::UTCTimeZone()),
-                  "\r\nContent-Type: application/json"
-                  "\r\nCache-Control: no-store"
-                  "\r\nContent-Length: ",
-                  response.body.size() + 1, "\r\n");
+  BeginHead(bytes, "HTTP/1.1", response.status, "application/json", now);
+  absl::StrAppend(&bytes, "Content-Length: ", response.body.size() + 1, "\r\n");
   if (!response.allow.empty())
     absl::StrAppend(&bytes, "Allow: ", response.allow, "\r\n");
-  if (framing.closes) {
-    bytes += "Connection: close\r\n";
-  } else if (framing.is_http_1_0) {
-    bytes += "Connection: keep-alive\r\n";
-  }
-  bytes += "\r\n";
+  EndHead(bytes, framing);
   if (framing.has_body) absl::StrAppend(&bytes, response.body, "\n");
 }
 

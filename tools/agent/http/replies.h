@@ -7,7 +7,7 @@
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
 #include "io/local/protocol.h"
-#include "tools/agent/http/http_message.h"
+#include "tools/agent/http_wire/http_message.h"
 #include "tools/agent/json/json_writer.h"
 
 namespace cachalot::tools {

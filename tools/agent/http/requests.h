@@ -8,7 +8,7 @@
 #include "io/local/protocol.h"
 #include "tools/agent/http/field_list.h"
 #include "tools/agent/http/field_reader.h"
-#include "tools/agent/http/http_message.h"
+#include "tools/agent/http_wire/http_message.h"
 
 namespace cachalot::tools {
 

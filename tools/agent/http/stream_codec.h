@@ -10,8 +10,8 @@
 #include "absl/strings/string_view.h"
 #include "io/local/client_codec.h"
 #include "tools/agent/http/field_list.h"
-#include "tools/agent/http/http_message.h"
 #include "tools/agent/http/replies.h"
+#include "tools/agent/http_wire/http_message.h"
 
 namespace cachalot::tools {
 

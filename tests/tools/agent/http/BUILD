@@ -21,7 +21,7 @@ room_tests(
         "//engine/types",
         "//io/local",
         "//tools/agent/http",
-        "//tools/agent/http:request_parser",
+        "//tools/agent/http_wire",
         "//tools/base",
     ],
 )

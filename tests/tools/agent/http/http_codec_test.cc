@@ -8,7 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/tools/agent/http/exchange.h"
-#include "tools/agent/http/request_parser.h"
+#include "tools/agent/http_wire/request_parser.h"
 
 namespace cachalot::tools {
 namespace {

@@ -1,5 +1,5 @@
-#ifndef TOOLS_AGENT_HTTP_HTTP_MESSAGE_H_
-#define TOOLS_AGENT_HTTP_HTTP_MESSAGE_H_
+#ifndef TOOLS_AGENT_HTTP_WIRE_HTTP_MESSAGE_H_
+#define TOOLS_AGENT_HTTP_WIRE_HTTP_MESSAGE_H_
 
 #include <optional>
 #include <string>
@@ -43,4 +43,4 @@ struct HttpResponse {
 
 }  // namespace cachalot::tools
 
-#endif  // TOOLS_AGENT_HTTP_HTTP_MESSAGE_H_
+#endif  // TOOLS_AGENT_HTTP_WIRE_HTTP_MESSAGE_H_

@@ -1,5 +1,5 @@
-#ifndef TOOLS_AGENT_HTTP_REQUEST_PARSER_H_
-#define TOOLS_AGENT_HTTP_REQUEST_PARSER_H_
+#ifndef TOOLS_AGENT_HTTP_WIRE_REQUEST_PARSER_H_
+#define TOOLS_AGENT_HTTP_WIRE_REQUEST_PARSER_H_
 
 #include <cstddef>
 #include <memory>
@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "tools/agent/http/http_message.h"
+#include "tools/agent/http_wire/http_message.h"
 
 namespace cachalot::tools {
 
@@ -81,4 +81,4 @@ class RequestParser {
 
 }  // namespace cachalot::tools
 
-#endif  // TOOLS_AGENT_HTTP_REQUEST_PARSER_H_
+#endif  // TOOLS_AGENT_HTTP_WIRE_REQUEST_PARSER_H_

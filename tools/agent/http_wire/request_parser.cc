@@ -1,4 +1,4 @@
-#include "tools/agent/http/request_parser.h"
+#include "tools/agent/http_wire/request_parser.h"
 
 // Boost 1.74 asserts wrongly when an empty chunked body arrives in pieces.
 #define BOOST_DISABLE_ASSERTS

@@ -1,0 +1,6 @@
+load("//tools/build:room.bzl", "room")
+
+room(
+    name = "http_wire",
+    deps = ["@boost//:beast"],
+)
