@@ -100,17 +100,15 @@ ssize_t LocalServer::Connection::ReceiveFirst(std::vector<char>& buffer) {
 }
 
 void LocalServer::Connection::Read(bool has_hung_up) {
+  // Such a socket is watched only for a hang-up or an error.
+  if (has_input_ended_) return Close(/*by_peer=*/true);
   std::vector<char>& buffer = server_->buffer_;
   const ssize_t count =
       has_read_ || is_remote()
           ? recv(socket_.get(), buffer.data(), buffer.size(), 0)
           : ReceiveFirst(buffer);
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) return;
-  // A program such as `nc` ends its output, and then reads the response.
-  if (count == 0 && !has_hung_up && !is_remote() && translator_ != nullptr &&
-      translator_->will_answer_soon()) {
-    return Watch(0);
-  }
+  if (count == 0 && !has_hung_up) return OnInputEnded();
   if (count <= 0) return Close(/*by_peer=*/count == 0 || errno == ECONNRESET);
   server_->driver_.ReadClock();
   const absl::string_view bytes(buffer.data(), static_cast<size_t>(count));
@@ -118,7 +116,30 @@ void LocalServer::Connection::Read(bool has_hung_up) {
   if (!CheckTrust()) return;
   std::string plain;
   if (!secure_->Receive(bytes, &plain)) return Close();
-  TakeBytes(plain);
+  TakePlainBytes(plain);
+}
+
+void LocalServer::Connection::TakePlainBytes(absl::string_view bytes) {
+  TakeBytes(bytes);
+  if (!is_closed_ && secure_->has_peer_ended()) OnInputEnded();
+}
+
+// A program such as `nc` ends its output, and then reads the response.
+void LocalServer::Connection::OnInputEnded() {
+  if (!OwesResponse()) return Close(/*by_peer=*/true);
+  has_input_ended_ = true;
+  // Over TCP, a client that has given up looks the same, and its acquire must
+  // be withdrawn. Its kernel answers these bytes with a reset.
+  if (is_remote()) secure_->UpdateKey();
+  Watch(watched_);
+  FlushAtEndOfTurn();
+}
+
+// The end of the input withdraws a request that waits, and ends a stream.
+bool LocalServer::Connection::OwesResponse() const {
+  if (translator_ == nullptr || translator_->is_concurrent()) return false;
+  return translator_->will_answer_soon() || !writer_.empty() ||
+         (is_remote() && secure_->bytes_waiting() > 0);
 }
 
 void LocalServer::Connection::TakeBytes(absl::string_view bytes) {
@@ -207,8 +228,9 @@ void LocalServer::Connection::Admit(LocalRequest&& request) {
   received.is_concurrent =
       translator_ == nullptr || translator_->is_concurrent();
   // It takes a system call, and matters only for this request.
-  received.has_hung_up =
-      received.request.is<PassLock>() && HasHungUp(socket_.get(), is_remote());
+  received.has_hung_up = received.request.is<PassLock>() &&
+                         ((is_remote() && secure_->has_peer_ended()) ||
+                          HasHungUp(socket_.get(), is_remote()));
   server_->driver_.Step(std::move(event));
 }
 
@@ -316,10 +338,10 @@ void LocalServer::Connection::Flush() {
   switch (is_remote() ? secure_->Write(writer_, socket_.get())
                       : writer_.WriteTo(socket_.get())) {
     case FrameWriter::Progress::kDrained:
-      if (translator_ == nullptr || !translator_->closes())
-        return Watch(EPOLLIN);
-      if (is_remote()) secure_->End(socket_.get());
-      return Close();
+      if (translator_ != nullptr &&
+          (translator_->closes() || (has_input_ended_ && !OwesResponse())))
+        return Finish();
+      return Watch(EPOLLIN);
     case FrameWriter::Progress::kBlocked:
       if (writer_.bytes() > kUnreadBytesMax) return Close();
       server_->has_unread_ |= is_remote();
@@ -329,7 +351,16 @@ void LocalServer::Connection::Flush() {
   }
 }
 
+void LocalServer::Connection::Finish() {
+  const std::shared_ptr<Connection> self = shared_from_this();
+  if (is_remote()) secure_->End(socket_.get());
+  FileDescriptor socket = Detach(/*by_peer=*/!translator_->closes());
+  server_->lingering(is_remote())
+      .Add(std::move(socket), server_->driver_.now().fast);
+}
+
 void LocalServer::Connection::Watch(uint32_t events) {
+  if (has_input_ended_) events &= ~uint32_t{EPOLLIN};
   if (watched_ == events) return;
   watched_ = events;
   service()->driver().loop()->Modify(socket_.get(), events);
@@ -337,13 +368,15 @@ void LocalServer::Connection::Watch(uint32_t events) {
 
 void LocalServer::Connection::EndInput() { shutdown(socket_.get(), SHUT_RD); }
 
-void LocalServer::Connection::Close(bool by_peer) {
+void LocalServer::Connection::Close(bool by_peer) { Detach(by_peer); }
+
+FileDescriptor LocalServer::Connection::Detach(bool by_peer) {
   const std::shared_ptr<Connection> self = shared_from_this();
   is_closed_ = true;
   service()->driver().loop()->Remove(socket_.get());
   server_->Remove(*this, by_peer);
-  socket_.Close();
   writer_.Clear();
+  return std::move(socket_);
 }
 
 }  // namespace cachalot

@@ -58,8 +58,9 @@ class LocalServer::Connection
 
   // Closes it if its certificate is no longer good. False if it is closed.
   bool CheckTrust();
-  // REQUIRES: the clock was read after they arrived.
-  void TakeBytes(absl::string_view bytes);
+  // Takes what the TLS stream has decrypted, and then its end if that has come.
+  // REQUIRES: the clock was read after the bytes arrived.
+  void TakePlainBytes(absl::string_view bytes);
   // It is closed when what has arrived is read.
   void EndInput();
   // `by_peer`: the other end has closed it.
@@ -80,6 +81,14 @@ class LocalServer::Connection
 
   void Read(bool has_hung_up);
   ssize_t ReceiveFirst(std::vector<char>& buffer);
+  void TakeBytes(absl::string_view bytes);
+  // The client sends nothing more, but may still read.
+  void OnInputEnded();
+  bool OwesResponse() const;
+  // Ends an HTTP connection whose last response is with the kernel.
+  void Finish();
+  // Ends the connection, and returns its socket.
+  FileDescriptor Detach(bool by_peer);
   void Translate(absl::string_view bytes);
   // Tells the server if the translator has a new deadline.
   void TimeRequest(FastInstant earlier_deadline);
@@ -106,6 +115,7 @@ class LocalServer::Connection
   const ConnectionId id_{++server_->last_connection_};
   bool is_closed_ = false;
   bool has_read_ = false;
+  bool has_input_ended_ = false;
   bool knows_lifelines_ = false;
   bool is_flush_due_ = false;
   uint32_t watched_ = EPOLLIN;

@@ -173,6 +173,7 @@ void LocalServer::RestoreFile() {
 }
 
 bool LocalServer::PushOut(bool is_remote) {
+  if (lingering(is_remote).CloseOldest()) return true;
   const ConnectionId chosen = custodian().ChooseToClose(
       is_remote,
       [this](ConnectionId id) { return connections_.at(id)->is_busy(); });
@@ -215,6 +216,10 @@ void LocalServer::OnTurnEnded(const Now& now) {
   if (remote_ != nullptr) LookAtRemote(now.fast);
   if (listener_.is_open()) RestoreFile();
   if (!receiving_.empty()) RefuseSlowSenders(now.fast);
+  if (local_lingering_.size() + remote_lingering_.size() > 0) {
+    local_lingering_.OnTime(now.fast);
+    remote_lingering_.OnTime(now.fast);
+  }
   ServeDeferred();
   const Shares::Refusals& refusals = custodian().refusals();
   if (std::exchange(refusals_logged_, refusals.count) != refusals.count) {

@@ -21,6 +21,7 @@
 #include "io/local/client_codec.h"
 #include "io/local/death_watch.h"
 #include "io/local/expiring_clients.h"
+#include "io/local/lingering_sockets.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
 #include "io/local/remote_listener.h"
@@ -97,7 +98,11 @@ class LocalServer : private EventLoop::Handler,
   // are vital.
   bool PushOut(bool is_remote);
   size_t CountLocalDescriptors() const {
-    return connections_.size() - remote_count_ + death_watches_.size();
+    return connections_.size() - remote_count_ + death_watches_.size() +
+           local_lingering_.size();
+  }
+  LingeringSockets& lingering(bool is_remote) {
+    return is_remote ? remote_lingering_ : local_lingering_;
   }
   bool Add(const std::shared_ptr<Connection>& connection);
   // The connection has ended. `by_peer`: this agent has not ended it.
@@ -147,6 +152,9 @@ class LocalServer : private EventLoop::Handler,
   absl::flat_hash_map<ConnectionId, std::shared_ptr<Connection>> connections_;
   // Also of connections that have ended, while locks are bound to them.
   absl::flat_hash_map<ConnectionId, std::unique_ptr<DeathWatch>> death_watches_;
+  // Of connections that have ended. They count against the same limits.
+  LingeringSockets local_lingering_{service_->driver().loop()};
+  LingeringSockets remote_lingering_{service_->driver().loop()};
   // Have something to write at the end of the turn.
   std::vector<std::shared_ptr<Connection>> unflushed_;
   // Have requests that take long, of which each turn serves a few.

@@ -59,7 +59,8 @@ absl::Status LocalServer::ListenToOtherMachines() {
 }
 
 void LocalServer::Welcome(ProvedStream client) {
-  if (remote_count_ >= remote_max_ && !PushOut(/*is_remote=*/true)) {
+  if (remote_count_ + remote_lingering_.size() >= remote_max_ &&
+      !PushOut(/*is_remote=*/true)) {
     return remote_->NoteRefused(
         client.from,
         absl::StrCat(remote_max_,
@@ -75,7 +76,7 @@ void LocalServer::Welcome(ProvedStream client) {
       this, std::move(client.socket), std::move(caller), /*process=*/0,
       std::move(client.secure), client.from);
   if (!Add(connection)) return;
-  connection->TakeBytes(client.said);
+  connection->TakePlainBytes(client.said);
   connection->Flush();
 }
 

@@ -366,10 +366,14 @@ bool SecureStream::Receive(absl::string_view arrived, std::string* plain) {
     if (result > 0) plain->append(buffer.data(), static_cast<size_t>(result));
   } while (result > 0 && !arrived_.empty());
   const bool is_all_read = std::exchange(arrived_, {}).empty();
-  const bool is_sound = is_all_read &&
-                        (result > 0 || SSL_get_error(stream_.get(), result) ==
-                                           SSL_ERROR_WANT_READ) &&
-                        Welcome(plain, first);
+  const int error =
+      result > 0 ? SSL_ERROR_NONE : SSL_get_error(stream_.get(), result);
+  has_peer_ended_ = error == SSL_ERROR_ZERO_RETURN && speaks_http_ &&
+                    SSL_is_init_finished(stream_.get()) == 1;
+  const bool is_sound =
+      is_all_read &&
+      (result > 0 || error == SSL_ERROR_WANT_READ || has_peer_ended_) &&
+      Welcome(plain, first);
   if (is_sound && (is_open() || hello_bytes_ <= kHelloBytesMax)) return true;
   if (problem_.empty()) problem_ = DescribeError(result, was_open);
   // The thread may have other streams of OpenSSL, which would take this error

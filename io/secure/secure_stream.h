@@ -93,6 +93,9 @@ class SecureStream {
   // nothing before the stream is open. There may be something to write then.
   // False: the stream is of no more use, and problem() says why.
   [[nodiscard]] bool Receive(absl::string_view arrived, std::string* plain);
+  // An HTTP client has sent close_notify, which ends only its own direction
+  // (RFC 8446, 6.1). From any other peer, that makes Receive() fail.
+  bool has_peer_ended() const { return has_peer_ended_; }
   // For people.
   const std::string& problem() const { return problem_; }
 
@@ -129,6 +132,7 @@ class SecureStream {
   std::shared_ptr<const StreamSecurity> trust_;  // the latest of StillTrusts()
   const Side side_;
   bool is_open_ = false;
+  bool has_peer_ended_ = false;
   bool speaks_http_ = false;  // the other side, to judge by its hello
   std::string key_id_;        // of the ring, once it is known
   Speaker peer_;

@@ -34,6 +34,12 @@ sh_test(
 )
 
 sh_test(
+    name = "http_close_test",
+    srcs = ["http_close_test.py"],
+    data = COMMON,
+)
+
+sh_test(
     name = "restart_test",
     srcs = ["restart_test.py"],
     data = COMMON,
