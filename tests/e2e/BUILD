@@ -295,6 +295,7 @@ sh_test(
     "check_config_test",
     "crontab_test",
     "dev_agent_test",
+    "monitor_flood_test",
     "scheduled_jobs_test",
     "warnings_test",
 ]]

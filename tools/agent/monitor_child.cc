@@ -37,7 +37,7 @@ absl::Status MonitorChild::Start() {
 
 void MonitorChild::KeepAlive(Logger& log) {
   if (process_.has_value()) {
-    // Or what libevent warns of would fill the pipe.
+    // Or its output would fill the pipe.
     while (process_->ReadLine(absl::Now()).has_value()) continue;
     const std::optional<ExitStatus> end = process_->Wait(absl::Now());
     if (!end.has_value()) return;

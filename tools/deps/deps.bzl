@@ -34,7 +34,6 @@ _ARCHIVES = {
     "com_github_google_flatbuffers": ["libflatbuffers.a"],
     "com_google_absl": _ABSEIL_ARCHIVES,
     "com_google_googletest": ["libgmock.a", "libgtest.a", "libgmock_main.a"],
-    "libevent": ["libevent_extra.a", "libevent_core.a"],
 }
 
 # Debian's Bazel needs these packages. Without them, stand-ins suffice for Bazel 7.
@@ -120,7 +119,6 @@ def cachalot_development_deps():
         "cli11",
         "com_google_benchmark",
         "com_google_googletest",
-        "libevent",
         "rapidcheck",
         "rapidjson",
         "tomlplusplus",

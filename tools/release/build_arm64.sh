@@ -16,7 +16,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 cache="${XDG_CACHE_HOME:-${HOME}/.cache}/cachalot-arm64-$(cut -d. -f1 /etc/debian_version)"
 readonly cache root="${cache}/root" triple=aarch64-linux-gnu
-readonly packages=(lib{absl,event,flatbuffers,ssl,utf8proc,xxhash,zstd}-dev zlib1g-dev)
+readonly packages=(lib{absl,flatbuffers,ssl,utf8proc,xxhash,zstd}-dev zlib1g-dev)
 
 unpack_libraries() (
   rm -rf "${cache}/apt"

@@ -1,6 +1,5 @@
-// The functions of glibc 2.35 and 2.36 that Debian 12's archives of libevent,
-// libstdc++ and libgcc call. With these definitions the program needs
-// only 2.34.
+// The functions of glibc 2.35 and 2.36 that Debian 12's archives of libstdc++
+// and libgcc call. With these definitions the program needs only 2.34.
 
 #include <dlfcn.h>
 #include <link.h>
@@ -14,11 +13,10 @@
 
 namespace cachalot::tools {
 
-void FillRandomly(void* buffer, size_t size) asm("arc4random_buf");
 uint32_t DrawRandomly() asm("arc4random");
 int FindObject(void* address, dl_find_object* result) asm("_dl_find_object");
 
-void FillRandomly(void* buffer, size_t size) {
+static void FillRandomly(void* buffer, size_t size) {
   std::span rest(static_cast<char*>(buffer), size);
   while (!rest.empty()) {
     const ssize_t count = getrandom(rest.data(), rest.size(), 0);

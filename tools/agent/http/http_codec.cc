@@ -89,7 +89,8 @@ class HttpCodec final : public ClientCodec {
         is_closed_ = step.closes;
         break;
       }
-      if (parser_ == nullptr) parser_ = std::make_unique<RequestParser>();
+      if (parser_ == nullptr)
+        parser_ = std::make_unique<RequestParser>(RequestParser::Rules());
       parser_->Read(bytes);
       if (const auto& failure = parser_->failure(); failure.has_value()) {
         Abandon(failure->status, failure->text, step);
@@ -97,7 +98,7 @@ class HttpCodec final : public ClientCodec {
         Dispatch(parser_->request(), step);
         parser_.reset();
       } else if (parser_->TakeContinue()) {
-        step.bytes += "HTTP/1.1 100 Continue\r\n\r\n";
+        step.bytes += kContinueResponse;
       }
     }
     if (open_.has_value()) Keep(bytes);

@@ -18,16 +18,18 @@ enum class HttpStatus {
   kContentTooLarge = 413,
   kTooManyRequests = 429,
   kHeadersTooLarge = 431,
+  kNotImplemented = 501,
   kUnavailable = 503,
   kGatewayTimeout = 504,
 };
 
-// The parts of a request that the API uses.
+// The parts of a request that the API or the monitor uses.
 struct HttpRequest {
   std::string method;
   std::string path;
   std::string query;  // still percent-encoded
   std::string body;
+  std::optional<std::string> host;  // the header, with its port
   // The header Idempotency-Key.
   std::optional<std::string> idempotency_key;
   std::string upgrade;  // the protocol that the client asks for, if any

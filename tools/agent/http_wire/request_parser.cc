@@ -95,7 +95,8 @@ struct RequestParser::Beast : http::request_parser<http::string_body> {
   uint64_t chunk_end = 0;
 };
 
-RequestParser::RequestParser() : beast_(std::make_unique<Beast>()) {
+RequestParser::RequestParser(const Rules& rules)
+    : rules_(rules), beast_(std::make_unique<Beast>()) {
   // This class applies the limits, because Beast's versions count differently.
   beast_->header_limit(2 * kHttpRequestBytesMax);
   beast_->body_limit(std::numeric_limits<uint64_t>::max());
@@ -164,7 +165,7 @@ size_t RequestParser::ReadBody(absl::string_view bytes) {
     }
     if (count == 0) break;
     rest.remove_prefix(count);
-    if (beast_->get().body().size() > kHttpBodyBytesMax) FailAsTooLarge();
+    if (beast_->get().body().size() > rules_.body_bytes_max) FailAsTooLarge();
     // The rest belongs to the next request.
     if (beast_->is_done())
       return bytes.size() - std::min(rest.size(), bytes.size());
@@ -235,11 +236,11 @@ void RequestParser::EndHead() {
     TakeHeader(FromBeast(header.name_string()), FromBeast(header.value()));
   SplitTarget(FromBeast(head.target()));
   const size_t hosts = head.count(http::field::host);
-  if (hosts > 1 || (hosts == 0 && !request_.is_http_1_0)) {
+  if (hosts > 1 || (hosts == 0 && rules_.needs_host && !request_.is_http_1_0)) {
     Fail(HttpStatus::kBadRequest,
          "the header Host is missing or repeated; send it once, with any name");
   }
-  if (beast_->content_length().value_or(0) > kHttpBodyBytesMax)
+  if (beast_->content_length().value_or(0) > rules_.body_bytes_max)
     FailAsTooLarge();
 }
 
@@ -251,6 +252,8 @@ void RequestParser::TakeHeader(absl::string_view name,
       Fail(HttpStatus::kBadRequest,
            "the Transfer-Encoding is not supported; send chunked, or none");
     }
+  } else if (absl::EqualsIgnoreCase(name, "Host")) {
+    request_.host.emplace(value);
   } else if (absl::EqualsIgnoreCase(name, "Upgrade")) {
     request_.upgrade = absl::AsciiStrToLower(value);
   } else if (absl::EqualsIgnoreCase(name, "Expect")) {
@@ -295,8 +298,8 @@ size_t RequestParser::Parse(absl::string_view bytes) {
 
 void RequestParser::FailAsTooLarge() {
   Fail(HttpStatus::kContentTooLarge,
-       absl::StrCat("the body is too large; send at most ", kHttpBodyBytesMax,
-                    " bytes, in few chunks"));
+       absl::StrCat("the body is too large; send at most ",
+                    rules_.body_bytes_max, " bytes, in few chunks"));
 }
 
 void RequestParser::FailAsMalformed(absl::string_view problem,

@@ -28,7 +28,13 @@ class RequestParser {
     std::string text;
   };
 
-  RequestParser();
+  // The defaults are those of the API.
+  struct Rules {
+    size_t body_bytes_max = kHttpBodyBytesMax;
+    bool needs_host = true;  // under HTTP/1.1
+  };
+
+  explicit RequestParser(const Rules& rules);
   ~RequestParser();
   RequestParser(const RequestParser&) = delete;
   RequestParser& operator=(const RequestParser&) = delete;
@@ -68,6 +74,7 @@ class RequestParser {
                        absl::string_view advice = "");
   void Fail(HttpStatus status, std::string text);
 
+  const Rules rules_;
   const std::unique_ptr<Beast> beast_;
   HttpRequest request_;
   std::optional<Failure> failure_;

@@ -29,6 +29,8 @@ const char* ReasonPhrase(HttpStatus status) {
       return "Too Many Requests";
     case HttpStatus::kHeadersTooLarge:
       return "Request Header Fields Too Large";
+    case HttpStatus::kNotImplemented:
+      return "Not Implemented";
     case HttpStatus::kUnavailable:
       return "Service Unavailable";
     case HttpStatus::kGatewayTimeout:

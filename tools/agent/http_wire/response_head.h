@@ -9,6 +9,8 @@
 
 namespace cachalot::tools {
 
+inline constexpr char kContinueResponse[] = "HTTP/1.1 100 Continue\r\n\r\n";
+
 // How the response to a request is framed.
 struct Framing {
   static Framing Of(const HttpRequest& request) {

@@ -13,8 +13,9 @@ room(
         "//engine/types",
         "//io/api:version",
         "//io/discovery",
+        "//io/local",
         "//io/os",
         "//io/telemetry",
-        "@libevent//:http",
+        "//tools/agent/http_wire",
     ],
 )

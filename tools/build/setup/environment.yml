@@ -11,7 +11,6 @@ dependencies:
   - gxx=16
   - libabseil=20260107
   - libboost-headers
-  - libevent=2.1
   - libutf8proc
   - nlohmann_json=3
   - openssl=3

@@ -17,7 +17,6 @@ program_packages=(
   libabsl-dev:absl/base/config.h
   libboost-dev:boost/beast/http/parser.hpp
   libcli11-dev:CLI/CLI.hpp
-  libevent-dev:event2/http.h
   libflatbuffers-dev:flatbuffers/flatbuffers.h
   libssl-dev:openssl/ssl.h
   libtomlplusplus-dev:toml++/toml.h

@@ -67,6 +67,9 @@ class HttpServerTest : public testing::Test {
   std::string Say(const std::string& bytes) const {
     const FileDescriptor fd = Connect();
     EXPECT_GE(send(fd.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL), 0);
+    return ReadAll(fd);
+  }
+  static std::string ReadAll(const FileDescriptor& fd) {
     std::string answer;
     char buffer[4096];
     ssize_t count;
@@ -108,6 +111,47 @@ TEST_F(HttpServerTest, NonsenseHarmsNobodyElse) {
   EXPECT_THAT(Say(std::string("\0\xff\x01 \r\n\r\n", 9)),
               Not(HasSubstr(" 200 ")));
   EXPECT_THAT(Get("/"), StartsWith("HTTP/1.1 200 "));
+}
+
+TEST_F(HttpServerTest, AnswersHandWrittenProbes) {
+  EXPECT_THAT(Say("GET /a HTTP/1.0\n\n"), StartsWith("HTTP/1.0 200 OK\r\n"));
+  EXPECT_THAT(Say("GET /a HTTP/1.1\r\nConnection: close\r\n\r\n"),
+              StartsWith("HTTP/1.1 200 OK\r\n"));
+  EXPECT_THAT(Say("OPTIONS / HTTP/1.1\r\nHost: x\r\n\r\n"),
+              StartsWith("HTTP/1.1 501 "));
+}
+
+TEST_F(HttpServerTest, AClientThatSendsALargeBodyReadsTheRefusal) {
+  const std::string body(size_t{16} << 20, 'x');
+  const std::string request =
+      absl::StrCat("GET / HTTP/1.1\r\nHost: x\r\nContent-Length: ", body.size(),
+                   "\r\n\r\n", body);
+  const FileDescriptor fd = Connect();
+  ASSERT_EQ(send(fd.get(), request.data(), request.size(), MSG_NOSIGNAL),
+            static_cast<ssize_t>(request.size()));
+  EXPECT_THAT(ReadAll(fd), StartsWith("HTTP/1.1 413 "));
+}
+
+TEST_F(HttpServerTest, AnswersAPipelineBeforeAHalfClose) {
+  const std::string requests =
+      "GET /a HTTP/1.1\r\nHost: x\r\n\r\nGET /b HTTP/1.1\r\nHost: x\r\n\r\n";
+  const FileDescriptor fd = Connect();
+  send(fd.get(), requests.data(), requests.size(), MSG_NOSIGNAL);
+  shutdown(fd.get(), SHUT_WR);
+  EXPECT_THAT(ReadAll(fd), AllOf(HasSubstr("this is /a\nHTTP/1.1 200 "),
+                                 HasSubstr("this is /b\n")));
+}
+
+TEST_F(HttpServerTest, AStreamHasAnEventAtOnceAndOneEachSecond) {
+  ASSERT_EQ(Watch(1), "200");
+  const std::string chunk = "18\r\nretry: 500\ndata: event\n\n\r\n";
+  std::string all;
+  for (char byte = 0; !absl::EndsWith(all, "\r\n\r\n" + chunk + chunk);
+       all += byte) {
+    ASSERT_EQ(read(streams_.back().get(), &byte, 1), 1) << all;
+    ASSERT_LT(all.size(), 500) << all;
+  }
+  EXPECT_THAT(all, HasSubstr("Transfer-Encoding: chunked\r\n"));
 }
 
 TEST_F(HttpServerTest, HostsShareTheStreams) {
