@@ -32,6 +32,10 @@ std::optional<std::string> Store(const std::string& name,
   return result->body;
 }
 
+void Sleep(std::chrono::milliseconds time) {
+  std::this_thread::sleep_for(time);
+}
+
 // Returns the HTTP status and the text of the response.
 std::pair<int, std::string> Deposit(cachalot::Coordinator& cluster,
                                     std::chrono::seconds lease,
@@ -56,7 +60,7 @@ std::pair<int, std::string> Deposit(cachalot::Coordinator& cluster,
 void Schedule(const cachalot::HeldLock& held, const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     if (!Store("tick", held, "tick")) std::cerr << "a tick has failed\n";
-    std::this_thread::sleep_for(200ms);
+    Sleep(200ms);
   }
 }
 
