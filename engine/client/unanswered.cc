@@ -37,14 +37,14 @@ bool MayBeAnswered(const ClientCore& core, FastInstant now,
 // A wait may be shorter than a round trip. So until the leader has queued the
 // request, it has as long for its answer as it has for a try.
 bool AwaitAnswerPastWait(ClientCore& core, FastInstant now,
-                         OutstandingRequest& request) {
+                         FastInstant wait_end, OutstandingRequest& request) {
   Requester& caller = request.caller;
   if (!request.acquire()->waits || request.is_queued || caller.is_past_wait ||
       !MayBeAnswered(core, now, caller)) {
     return false;
   }
   const FastInstant due =
-      std::min({request.first_sent, request.next_send, now});
+      std::min({request.first_sent, request.next_send, wait_end});
   const FastInstant end =
       std::min(due + core.options.request_timeout, caller.try_deadline);
   if (end <= now) return false;
@@ -106,7 +106,7 @@ void EndPortableRecall(ClientCore& core, OutstandingRequests& requests,
 void TimeOut(ClientCore& core, OutstandingRequests& requests, FastInstant now,
              OutstandingRequest& request) {
   Requester& caller = request.caller;
-  caller.deadline = FastInstant::Never();
+  const FastInstant due = std::exchange(caller.deadline, FastInstant::Never());
   const auto* const waiter = std::get_if<Acquire>(&request.command);
   if (OutstandingRequests::IsUnsupported(core, request)) {
     caller.Respond(
@@ -118,7 +118,7 @@ void TimeOut(ClientCore& core, OutstandingRequests& requests, FastInstant now,
              waiter->portable.is_set()) {
     EndPortableRecall(core, requests, now, request);
   } else if (request.acquire() != nullptr) {
-    if (AwaitAnswerPastWait(core, now, request)) return;
+    if (AwaitAnswerPastWait(core, now, due, request)) return;
     RespondNotGranted(core, now, request);
     requests.Abandon(core, now, request);
   } else if (request.was_sent()) {

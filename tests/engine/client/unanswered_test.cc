@@ -112,6 +112,18 @@ TEST_F(UnansweredRequestTest, AWaitWithoutAnAnswerLastsAsLongAsATry) {
   }
 }
 
+TEST_F(UnansweredRequestTest, ALateTimerDoesNotProlongAnUnsentWait) {
+  const RequestId request = Ask({}, kShortestWait);
+  // The second change of leader postpones the sending beyond the wait.
+  lone_.Lead(2);
+  lone_.Lead(3);
+  lone_.Sleep(absl::Seconds(1));
+  lone_.Pass(options_.request_timeout - absl::Seconds(1));
+  EXPECT_EQ(lone_.OutcomeOf(request), std::nullopt);
+  lone_.Pass(kShortestWait);
+  EXPECT_EQ(lone_.OutcomeOf(request), Outcome::kUnavailable);
+}
+
 TEST_F(UnansweredRequestTest, TheShortestWaitOfANewMemberAwaitsItsSession) {
   const RequestId own = Ask({}, kShortestWait);
   const RequestId lent = lone_.Submit(AcquireRequest{.key = "b",
