@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -34,6 +35,20 @@ constexpr absl::Duration kRelayTimeMin = absl::Milliseconds(1);
 constexpr size_t kSeedAskers = 16;
 // How long a failed member is remembered that never proved that it exists.
 constexpr absl::Duration kGhostMemory = absl::Minutes(1);
+
+// The time `lateness` does not count towards forgetting any member.
+void DiscountAbsences(MemberList& list, SlowInstant now,
+                      absl::Duration lateness) {
+  std::vector<MemberFact> gone;
+  for (const auto& [id, fact] : list.members()) {
+    if (!IsPresent(fact.state)) gone.push_back(fact);
+  }
+  for (const MemberFact& fact : gone) {
+    const SlowInstant since = std::min(list.GoneSince(fact.id) + lateness, now);
+    list.ForgetGone(fact.id);
+    list.Set(since, fact);
+  }
+}
 
 }  // namespace
 
@@ -357,6 +372,8 @@ void Membership::FirePushPull(SlowInstant now, Outbox& out) {
 // partitions heal and a seed that was restarted is found.
 void Membership::FireReconnect(SlowInstant now, Outbox& out) {
   if (now < reconnect_at_) return;
+  // A stalled node has not looked for the members that are gone.
+  DiscountAbsences(list_, now, now - reconnect_at_);
   reconnect_at_ = now + options_.reconnect_interval;
   ReapGone(now);
 

@@ -248,17 +248,6 @@ void Membership::NoteStall(SlowInstant now, absl::Duration lateness) {
     suspicion.Postpone(lateness);
     suspicion.HoldUntil(now + DenialTime(options_, members()));
   }
-  // Nor has this node looked for the members that are gone.
-  std::vector<MemberFact> gone;
-  for (const auto& [id, fact] : others()) {
-    if (!IsPresent(fact.state)) gone.push_back(fact);
-  }
-  for (const MemberFact& fact : gone) {
-    const SlowInstant since =
-        std::min(list_.GoneSince(fact.id) + lateness, now);
-    list_.ForgetGone(fact.id);
-    list_.Set(since, fact);
-  }
   deadline_ = FindDeadline();
 }
 

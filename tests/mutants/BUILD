@@ -388,7 +388,10 @@ mutants(
             ],
         },
         "//tests/engine/membership:membership_test": {
-            "//engine/membership:membership.cc": ["full_list_is_not_readable"],
+            "//engine/membership:membership.cc": [
+                "full_list_is_not_readable",
+                "stall_makes_members_forgotten",
+            ],
             "//engine/membership:membership_beliefs.cc": ["refuted_member_accused_again"],
             "//engine/membership:membership_probing.cc": ["suspect_is_not_challenged"],
         },

@@ -359,6 +359,18 @@ TEST_F(OneMember, ForgetsNoMemberBecauseOfItsOwnStall) {
   EXPECT_EQ(Belief(2), std::nullopt);
 }
 
+// A node that is late twice in a row does not call NoteStall() again.
+TEST_F(OneMember, ForgetsNoMemberBecauseOfARepeatedStall) {
+  HearFacts(2, {Fact(2, kLeft)});
+  now_ = now_ + 2 * options_.reap_after;
+  Outbox out;
+  member_.FireTimers(now_, out);
+  Wait(options_.reap_after / 2);
+  EXPECT_EQ(Belief(2), kLeft);
+  Wait(options_.reap_after);
+  EXPECT_EQ(Belief(2), std::nullopt);
+}
+
 TEST_F(OneMember, KeepsThePresentWithinTheLimitAndForgetsTheGoneFirst) {
   HearFacts(2, {Fact(2, kLeft)});
   std::vector<MemberFact> many;
