@@ -1,5 +1,7 @@
 #include "engine/core/quorum_monitor.h"
 
+#include <algorithm>
+
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"
 
@@ -42,7 +44,12 @@ TEST_F(QuorumMonitorTest, AnEndedClusterIsNotIntroducedAsLed) {
 TEST_F(QuorumMonitorTest, ReportsWhoIsMissingAndForHowLong) {
   HearOf(Fact(3, MemberState::kFailed));
   Meet({2, 4});
-  Pass(absl::Seconds(30));
+  // Late timers would count as a stall of this node.
+  const SlowInstant end = now() + absl::Seconds(30);
+  for (Outbox ignored; now() < end;) {
+    Pass(std::clamp(core_.membership.NextDeadline(), now(), end) - now());
+    core_.membership.FireTimers(now(), ignored);
+  }
   EXPECT_EQ(Watch(0).kind, kNone);
   Join();
   EXPECT_EQ(Watch(0).kind, kNoLeaderYet);
@@ -54,7 +61,6 @@ TEST_F(QuorumMonitorTest, ReportsWhoIsMissingAndForHowLong) {
   Watch(1);
   Watch(0);
   EXPECT_EQ(TakeReceivers<Ping>(), "2 3");
-  core_.membership.FireTimers(now(), core_.out);
   const Outage outage = Watch(2);
   EXPECT_EQ(outage.kind, kMajorityLost);
   EXPECT_EQ(outage.leaderless, absl::Seconds(3));
