@@ -26,7 +26,10 @@ room(
     name = "mistakes",
     srcs = ["mistakes.cc"],
     hdrs = ["mistakes.h"],
-    deps = ["//:simulation"],
+    deps = [
+        "//:cachalot",
+        "//:simulation",
+    ],
 )
 
 room_tests(
@@ -39,6 +42,7 @@ room_tests(
     ],
     deps = [
         ":mistakes",
+        "//:cachalot",
         "//:simulation",
         "@com_google_absl//absl/cleanup",
         "@rapidcheck",
