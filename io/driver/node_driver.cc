@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "engine/base/version.h"
+#include "io/driver/blank_voters.h"
 #include "io/driver/dissolution_plan.h"
 #include "io/driver/first_start.h"
 #include "io/telemetry/diagnosis_text.h"
@@ -42,9 +43,10 @@ std::string DescribeLoss(const Node& node, const VoterNames& names) {
     return absl::StrCat(
         "The quorum is lost. Missing voters (", outage.missing.size(), " of ",
         outage.voters, "): ", DescribeMissingVoters(outage), ".",
-        outage.hears_nobody
-            ? " This member cannot reach any other: check its network first."
-            : "");
+        outage.hears_nobody ? " This member hears no other member of its "
+                              "cluster: check its network first."
+                            : "",
+        node.options().keeps_log ? absl::StrCat(" ", kCheckVolumes, ".") : "");
   }
   const ClusterId own = node.identity().cluster;
   if (!own.IsNone()) {
@@ -240,6 +242,10 @@ AgentStatus NodeDriver::Status() {
   if (awaited.kind != AwaitedOrder::Kind::kNone &&
       awaited.kind != AwaitedOrder::Kind::kDissolution) {
     status.problems.push_back(status.awaited_order.text);
+  }
+  if (std::string blank = DescribeBlankVoters(node, status.outage);
+      !blank.empty()) {
+    status.problems.push_back(std::move(blank));
   }
   for (const auto& [cluster, contact] : node.other_clusters()) {
     if (node.leader().IsNone()) break;  // this cluster grants nothing

@@ -21,8 +21,10 @@ std::string ShortenName(const std::string& name) {
 std::string DescribeRecovery(const AwaitedOrder& order) {
   const std::string cluster = order.cluster.ToShortString();
   if (order.evidence == AwaitedOrder::Evidence::kLog) {
-    return absl::StrCat("this member keeps its log of cluster ", cluster,
-                        " until a quorum returns, or until `cachalot recover`");
+    return absl::StrCat(
+        "this member keeps its log of cluster ", cluster,
+        " until a quorum returns, or until `cachalot recover`. ",
+        kCheckVolumes);
   }
   if (order.evidence == AwaitedOrder::Evidence::kMetadata) {
     return absl::StrCat(

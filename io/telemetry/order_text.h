@@ -23,6 +23,12 @@ inline constexpr std::array<OrderName, 5> kOrderNames = {{
      "cachalot end-quarantine"},
 }};
 
+// A survivor cannot always tell a voter that is down from one whose volume is
+// missing.
+inline constexpr char kCheckVolumes[] =
+    "Voters that run without their logs count as missing, so check their "
+    "volumes";
+
 // What a member has found, and the command that continues, with escaped names.
 OrderStatus DescribeAwaitedOrder(const AwaitedOrder& order);
 

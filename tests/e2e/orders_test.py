@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import types
@@ -128,6 +129,43 @@ class OrdersTest(RunbookTest):
         self.end_quarantine(survivor)
         first.await_grants()
         self.assertEqual(first.ask("value", "k")["value"], "kept")
+
+    def lose_two_volumes(self) -> Agent:
+        """Pauses the leader, and returns it after the other founders have lost their volumes."""
+        agents = self.start_founders()
+        self.store_everywhere(agents, "kept")
+        await_true("three voters", lambda: all(
+            each.ask("status")["survival"]["deaths"] == 1 for each in agents))
+        status = agents[0].ask("status")
+        survivor = next(each for each in agents if each.ask("status")["id"] == status["leader"])
+        survivor.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(survivor.process.send_signal, signal.SIGCONT)
+        for agent in agents:
+            if agent is not survivor:
+                agent.end()
+                shutil.rmtree(self.folder / agent.name)
+        return survivor
+
+    def test_a_survivor_points_to_the_volumes_of_its_missing_voters(self) -> None:
+        survivor = self.lose_two_volumes()
+        survivor.process.send_signal(signal.SIGCONT)
+        self.await_report(survivor, "recovery", "cachalot recover", "check their volumes")
+        await_true("the isolation", lambda: survivor.ask("status")["outage"]["hears_nobody"])
+        self.assertIn("check their volumes", survivor.ask("recover")["text"])
+        table = output_of(PROGRAM, "status", "--agent", survivor.socket)
+        self.assertRegex(table, r"members alive +(1|[23] when last heard)\n")
+        for command in ["value", "k"], ["locks"], ["members"]:
+            result = survivor.run(*command, "--timeout", "200ms")
+            self.assert_refused(result, 4, "no answer from the cluster within 200ms; quorum lost")
+
+    def test_voters_that_rejoin_without_their_logs_are_named(self) -> None:
+        survivor = self.lose_two_volumes()
+        names = [name for name in FOUNDERS if name != survivor.name]
+        blank, _ = (self.start_member(name) for name in names)
+        survivor.process.send_signal(signal.SIGCONT)
+        finding = f"without their logs, and so count as missing: {', '.join(names)}. Mount"
+        await_true(finding, lambda: finding in survivor.run("status").stdout)
+        await_true("the advice", lambda: "volume" in str(blank.ask("status")["problems"]))
 
     def test_founders_without_their_journals_wait(self) -> None:
         agents = self.start_founders()

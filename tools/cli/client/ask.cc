@@ -14,7 +14,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "io/local/protocol.h"
 #include "io/os/escape.h"
+#include "io/telemetry/survival_text.h"
 #include "tools/agent/json/json_writer.h"
 #include "tools/agent/json/lock_json.h"
 #include "tools/base/interrupt.h"
@@ -65,6 +67,21 @@ std::string RefusalInWords(absl::string_view doing, const Answer& answer) {
   return words;
 }
 
+// Why the agent cannot answer for its cluster. Empty if the agent knows no
+// cause, or does not report its status either.
+std::string AskForOutage(LocalClient& client) {
+  const WaitDeadline deadline = WaitDeadline::After(absl::Milliseconds(250));
+  const uint64_t id = client.Send(StatusRequest());
+  if (!client.Flush(deadline.left()).ok()) return "";
+  const absl::StatusOr<std::optional<LocalReply>> reply =
+      Await(client, id, deadline);
+  if (!reply.ok() || !reply->has_value() || !(*reply)->status.has_value())
+    return "";
+  const AgentStatus& status = *(*reply)->status;
+  const std::string outage = GreetingOf(status).outage;
+  return outage.empty() ? DescribeOutage(status.outage) : outage;
+}
+
 // Errors: Unavailable (the request was not sent, or only reads), Unknown (no
 // answer; it may have happened).
 absl::StatusOr<LocalReply> Ask(const ClientOptions& options,
@@ -84,8 +101,10 @@ absl::StatusOr<LocalReply> Ask(const ClientOptions& options,
   } else if (Interrupted()) {
     why = "interrupted before the agent answered";
   } else {
-    why = absl::StrCat("no answer from the agent within ",
-                       Words(options.timeout));
+    const std::string outage = AskForOutage(client);
+    why = absl::StrCat(
+        "no answer from the ", outage.empty() ? "agent" : "cluster", " within ",
+        Words(options.timeout), outage.empty() ? "" : "; ", outage);
   }
   return is_read ? absl::UnavailableError(why) : absl::UnknownError(why);
 }

@@ -228,7 +228,11 @@ ExitCode ShowStatus(const ClientOptions& options) {
     table.Add({"releases", ReleasesInWords(status.upgrade)});
     table.Add({"upgrade", UpgradeInWords(status.upgrade)});
   }
-  table.Add({"members alive", absl::StrCat(status.members_alive)});
+  const bool is_count_stale =
+      status.outage.hears_nobody && status.members_alive > 1;
+  table.Add({"members alive",
+             absl::StrCat(status.members_alive,
+                          is_count_stale ? " when last heard" : "")});
   table.Add({"cluster's voters", DescribeSurvival(status.survival)});
   if (!status.survival.zones.empty())
     table.Add({"zones", DescribeZones(status.survival)});
