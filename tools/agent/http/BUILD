@@ -15,6 +15,5 @@ room(
         "//tools/agent/json",
         "//tools/base",
         "@nlohmann_json//:json",
-        "@rapidjson",
     ],
 )

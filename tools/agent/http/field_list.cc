@@ -19,10 +19,9 @@ std::optional<uint64_t> Field::AsUnsigned() const {
 
 FieldList::FieldList() = default;
 
-char* FieldList::Keep(absl::string_view text) {
+char* FieldList::Allocate(size_t bytes) {
   CHECK(bytes_.empty());
-  bytes_.resize(text.size() + 1);
-  text.copy(bytes_.data(), text.size());
+  bytes_.resize(bytes);
   return bytes_.data();
 }
 

@@ -54,9 +54,9 @@ class FieldList {
   FieldList(const FieldList&) = delete;
   FieldList& operator=(const FieldList&) = delete;
 
-  // Returns a copy of `text` with a final zero byte, for a parser to decode in
-  // place. REQUIRES: it is the first call.
-  char* Keep(absl::string_view text);
+  // Returns room for the decoded names and texts. REQUIRES: it is the first
+  // call.
+  char* Allocate(size_t bytes);
 
   // Adds a value to the innermost open container. An object or an array stays
   // open until Close(). Both texts must last as long as this list is used.

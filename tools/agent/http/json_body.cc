@@ -1,87 +1,91 @@
 #include "tools/agent/http/json_body.h"
 
-#include <cmath>
 #include <cstdint>
-#include <cstring>
 #include <string>
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
-#include "io/os/escape.h"
-#include "rapidjson/reader.h"
+#include "engine/base/check.h"
 #include "tools/agent/http/field_reader.h"
 #include "tools/base/json_text.h"
 
 namespace cachalot::tools {
 namespace {
 
-// Whether no string of `body` can decode to anything but ASCII.
-bool HasOnlyAsciiStrings(absl::string_view body) {
-  if (absl::StrContains(body, '\\')) return false;
-  uint64_t bits = 0;
-  for (; body.size() >= sizeof bits; body.remove_prefix(sizeof bits)) {
-    uint64_t word = 0;
-    std::memcpy(&word, body.data(), sizeof word);
-    bits |= word;
-  }
-  for (const char byte : body) bits |= static_cast<unsigned char>(byte);
-  return (bits & 0x8080808080808080) == 0;
+absl::Status RefuseBody(absl::string_view problem) {
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the body ", problem,
+      R"(; send one JSON object in UTF-8, such as {"key": "report", "ttl": "30s"})"));
 }
 
-// Passes the events of RapidJSON to a FieldList, and stops at the limits, which
-// also bounds the parser's recursion.
-//
-// RapidJSON neither converts numbers nor checks UTF-8 here, because Debian's
-// version 1.1.0 is not safe in either with hostile input.
-class FieldCollector
-    : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, FieldCollector> {
+// Passes the parser's events to a FieldList, and stops at the limits.
+class FieldCollector final : public Json::json_sax_t {
  public:
-  static constexpr unsigned kFlags =
-      rapidjson::kParseInsituFlag | rapidjson::kParseNumbersAsStringsFlag;
+  // No text is longer when decoded, so all of them fit in the size of the body.
+  FieldCollector(FieldList* fields, size_t body_size)
+      : fields_(*fields),
+        next_(fields->Allocate(body_size)),
+        end_(next_ + body_size) {}
 
-  FieldCollector(FieldList* fields, bool is_ascii)
-      : fields_(*fields), is_ascii_(is_ascii) {}
+  const absl::Status& status() const { return status_; }
 
-  // Empty if the parser has stopped at invalid JSON.
-  const std::string& error() const { return error_; }
-
-  bool Null() { return Add(Field::Type::kNull); }
-  bool Bool(bool value) {
+  bool null() override { return Add(Field::Type::kNull); }
+  bool boolean(bool value) override {
     return Add(Field::Type::kBoolean, value ? "true" : "false");
   }
-  bool RawNumber(const char* data, size_t size, bool /*copy*/) {
-    double number = 0;
-    return absl::SimpleAtod({data, size}, &number) && std::isfinite(number) &&
-           Add(Field::Type::kNumber, {data, size});
+  // The parser calls this only for a number with a minus sign.
+  bool number_integer(int64_t value) override {
+    return AddNumber(value == 0 ? "-0" : absl::AlphaNum(value).Piece());
   }
-  bool String(const char* data, size_t size, bool /*copy*/) {
-    return IsValid({data, size}) && Add(Field::Type::kString, {data, size});
+  bool number_unsigned(uint64_t value) override {
+    return AddNumber(absl::AlphaNum(value).Piece());
   }
-  bool StartObject() { return Open(Field::Type::kObject); }
-  bool StartArray() { return Open(Field::Type::kArray); }
-  bool EndObject(size_t /*size*/) { return Close(); }
-  bool EndArray(size_t /*size*/) { return Close(); }
+  bool number_float(double /*value*/, const std::string& text) override {
+    return AddNumber(text);
+  }
+  bool string(std::string& text) override {
+    return Add(Field::Type::kString, Keep(text));
+  }
+  bool binary(binary_t& /*value*/) override { return false; }  // not in JSON
+  bool start_object(size_t /*size*/) override {
+    return Open(Field::Type::kObject);
+  }
+  bool start_array(size_t /*size*/) override {
+    return Open(Field::Type::kArray);
+  }
+  bool end_object() override { return Close(); }
+  bool end_array() override { return Close(); }
 
-  bool Key(const char* data, size_t size, bool /*copy*/) {
-    name_ = {data, size};
-    if (!IsValid(name_)) return false;
+  bool key(std::string& name) override {
     if (fields_.innermost().size == kJsonFieldsMax) {
       return Fail(absl::StrCat("an object has more than ", kJsonFieldsMax,
                                " fields; send only the documented fields"));
     }
-    if (fields_.innermost().Find(name_) != nullptr) {
-      return Fail(absl::StrCat("the field ", QuoteInput(name_),
+    if (fields_.innermost().Find(name) != nullptr) {
+      return Fail(absl::StrCat("the field ", QuoteInput(name),
                                " is repeated; send it once"));
     }
+    name_ = Keep(name);
     return true;
   }
 
+  bool parse_error(size_t byte, const std::string& /*token*/,
+                   const Json::exception& /*error*/) override {
+    status_ = RefuseBody(absl::StrCat("is not valid JSON at byte ", byte));
+    return false;
+  }
+
  private:
-  bool IsValid(absl::string_view text) const {
-    return is_ascii_ || IsUtf8(text);
+  absl::string_view Keep(absl::string_view text) {
+    CHECK(text.size() <= static_cast<size_t>(end_ - next_));
+    const absl::string_view kept(next_, text.copy(next_, text.size()));
+    next_ += kept.size();
+    return kept;
+  }
+
+  bool AddNumber(absl::string_view text) {
+    return Add(Field::Type::kNumber, Keep(text));
   }
 
   bool Add(Field::Type type, absl::string_view text = {}) {
@@ -105,49 +109,17 @@ class FieldCollector
     return true;
   }
 
-  bool Fail(std::string error) {
-    error_ = std::move(error);
+  bool Fail(absl::string_view error) {
+    status_ = absl::InvalidArgumentError(error);
     return false;
   }
 
   FieldList& fields_;
-  const bool is_ascii_;
+  char* next_;
+  const char* const end_;
   absl::string_view name_;  // of the next value
-  std::string error_;
+  absl::Status status_;
 };
-
-// Finds the byte that a refusal names. RapidJSON's own offset depends on its
-// version, and does not point at a byte that is not UTF-8.
-struct ErrorLocator final : Json::json_sax_t {
-  bool null() override { return true; }
-  bool boolean(bool /*value*/) override { return true; }
-  bool number_integer(number_integer_t /*value*/) override { return true; }
-  bool number_unsigned(number_unsigned_t /*value*/) override { return true; }
-  bool number_float(number_float_t /*value*/,
-                    const string_t& /*text*/) override {
-    return true;
-  }
-  bool string(string_t& /*value*/) override { return true; }
-  bool binary(binary_t& /*value*/) override { return true; }
-  bool start_object(size_t /*size*/) override { return true; }
-  bool start_array(size_t /*size*/) override { return true; }
-  bool end_object() override { return true; }
-  bool end_array() override { return true; }
-  bool key(string_t& /*name*/) override { return true; }
-  bool parse_error(size_t position, const std::string& /*token*/,
-                   const Json::exception& /*error*/) override {
-    byte = position;
-    return false;
-  }
-
-  size_t byte = 0;
-};
-
-absl::Status RefuseBody(absl::string_view problem) {
-  return absl::InvalidArgumentError(absl::StrCat(
-      "the body ", problem,
-      R"(; send one JSON object in UTF-8, such as {"key": "report", "ttl": "30s"})"));
-}
 
 }  // namespace
 
@@ -156,22 +128,9 @@ absl::Status ParseJsonBody(absl::string_view body, FieldList& fields) {
   // The JSON parser would take a zero byte for the end of the body.
   if (absl::StrContains(body, '\0'))
     return RefuseBody("has zero bytes, as UTF-16 does");
-  rapidjson::InsituStringStream text(
-      fields.Keep(absl::StripPrefix(body, "\xef\xbb\xbf")));
-  FieldCollector collector(&fields, HasOnlyAsciiStrings(body));
-  const rapidjson::ParseResult result =
-      rapidjson::Reader().Parse<FieldCollector::kFlags>(text, collector);
-  if (!collector.error().empty())
-    return absl::InvalidArgumentError(collector.error());
-  if (result.IsError()) {
-    ErrorLocator locator;
-    // Only RapidJSON refuses a huge exponent in a small number, as in 0e999.
-    const bool is_located =
-        !Json::sax_parse(body.begin(), body.end(), &locator);
-    return RefuseBody(
-        absl::StrCat("is not valid JSON at byte ",
-                     is_located ? locator.byte : result.Offset() + 1));
-  }
+  FieldCollector collector(&fields, body.size());
+  if (!Json::sax_parse(body.data(), body.data() + body.size(), &collector))
+    return collector.status();
   if (fields.root().type != Field::Type::kObject)
     return RefuseBody("is not an object");
   return absl::OkStatus();

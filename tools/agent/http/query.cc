@@ -40,7 +40,7 @@ std::optional<absl::string_view> PercentDecode(absl::string_view text,
 }  // namespace
 
 absl::Status ParseQuery(absl::string_view query, FieldList& fields) {
-  char* out = fields.Keep(query);
+  char* out = fields.Allocate(query.size());
   fields.Add(Field::Type::kObject, "", "");
   for (const absl::string_view part :
        absl::StrSplit(query, '&', absl::SkipEmpty())) {
