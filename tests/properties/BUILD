@@ -14,7 +14,6 @@ room(
 
 room_tests(
     name = "tests",
-    exclude = ["json_readers_property_test.cc"],
     main = ":main",
     deps = [
         "//engine/base:random",
@@ -34,22 +33,5 @@ room_tests(
         "//tests/engine/storage:testing",
         "//tests/engine/wire:testing",
         "@rapidcheck",
-    ],
-)
-
-room_tests(
-    name = "json",
-    srcs = ["json_readers_property_test.cc"],
-    helpers = [
-        "former_json_body.cc",
-        "former_json_body.h",
-    ],
-    main = ":main",
-    deps = [
-        "//io/os",
-        "//tools/agent/http",
-        "//tools/base",
-        "@rapidcheck",
-        "@rapidjson",
     ],
 )

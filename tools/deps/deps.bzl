@@ -120,6 +120,5 @@ def cachalot_development_deps():
         "com_google_benchmark",
         "com_google_googletest",
         "rapidcheck",
-        "rapidjson",
         "tomlplusplus",
     ])

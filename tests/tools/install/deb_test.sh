@@ -109,7 +109,7 @@ done
 [[ "$(dpkg-deb --field "${package}" Depends)" == *libssl3*libzstd1* ]]
 # Each Debian release has other versions of these.
 [[ ! "$(dpkg-deb --field "${package}" Depends)" =~ libabsl|libutf8proc ]]
-[[ "$(dpkg-deb --field "${package}" Built-Using)" == *rapidjson* ]]
+[[ "$(dpkg-deb --field "${package}" Built-Using)" == *nlohmann-json3* ]]
 dpkg-deb --fsys-tarfile "${package}" | tar -xO --wildcards '*/cachalot.service' |
   grep '^RuntimeDirectoryPreserve=yes'
 # The bytes of 0.10.0. Every cluster has edited this file, so after any change,

@@ -14,7 +14,6 @@ dependencies:
   - libutf8proc
   - nlohmann_json=3
   - openssl=3
-  - rapidjson
   - tomlplusplus=3
   - xxhash
   - zlib

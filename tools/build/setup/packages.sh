@@ -24,7 +24,6 @@ program_packages=(
   libxxhash-dev:xxhash.h
   libzstd-dev:zstd.h
   nlohmann-json3-dev:nlohmann/json.hpp
-  rapidjson-dev:rapidjson/reader.h
   zlib1g-dev:zlib.h
 )
 

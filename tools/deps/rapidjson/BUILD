@@ -1,5 +1,0 @@
-# Headers of rapidjson-dev.
-cc_library(
-    name = "rapidjson",
-    visibility = ["//visibility:public"],
-)
