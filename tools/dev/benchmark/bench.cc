@@ -18,6 +18,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -33,7 +34,9 @@
 #include "tools/base/interrupt.h"
 #include "tools/dev/benchmark/client_workload.h"
 #include "tools/dev/benchmark/cost_workload.h"
+#include "tools/dev/benchmark/delayed_loopback.h"
 #include "tools/dev/benchmark/embedded_workload.h"
+#include "tools/dev/benchmark/failover_comparison.h"
 #include "tools/dev/benchmark/held_workload.h"
 #include "tools/dev/benchmark/histogram.h"
 #include "tools/dev/benchmark/idle_workload.h"
@@ -60,6 +63,7 @@ struct Options {
   std::vector<int> locks = {10'000, 50'000, 100'000};
   double seconds = 3;
   double rate = 0;
+  double round_trip_ms = 0;
   int runs = 5;
   AgentCluster::Security security = AgentCluster::Security::kNone;
   bool records = false;
@@ -342,6 +346,8 @@ absl::Status RunEmbedded(const Options& options) {
 
 absl::StatusOr<std::vector<ComparedFigure>> CompareWithPeer(Options options) {
   const absl::Duration turn = absl::Seconds(options.seconds);
+  if (options.peer == "etcd-failover")
+    return CompareFailoversWithEtcd(options.runs);
   if (options.peer == "etcd") {
     options.mode = "disk";
     options.security = AgentCluster::Security::kCertificates;
@@ -376,7 +382,7 @@ absl::Status RunPeer(const Options& options) {
       MeasureRoundTrip(absl::Seconds(options.seconds));
   if (!floor.ok()) return floor.status();
   if (!options.json)
-    std::printf("%-41s %-22s %9s %9s  %s\n", "", "against", "cachalot", "peer",
+    std::printf("%-41s %-38s %9s %9s  %s\n", "", "against", "cachalot", "peer",
                 "ratio");
   for (const auto& [name, peer, ours, peers, ratio] : *figures) {
     if (options.json) {
@@ -384,13 +390,15 @@ absl::Status RunPeer(const Options& options) {
           {"figure", name},
           {"against", peer},
           {"cachalot", ours.median},
+          {"cachalot_range", {ours.low, ours.high}},
           {"peer", peers.median},
+          {"peer_range", {peers.low, peers.high}},
           {"ratio", ratio.median},
           {"ratio_range", {ratio.low, ratio.high}},
           {"round_trip_us", InMicroseconds(*floor)}};
       std::printf("%s\n", line.dump().c_str());
     } else {
-      std::printf("%-41s %-22s %9.1f %9.1f  %.2f (%.2f to %.2f)\n",
+      std::printf("%-41s %-38s %9.1f %9.1f  %.2f (%.2f to %.2f)\n",
                   name.c_str(), peer.c_str(), ours.median, peers.median,
                   ratio.median, ratio.low, ratio.high);
     }
@@ -579,6 +587,10 @@ absl::Status RunCosts(Options options) {
 }
 
 absl::Status RunWorkload(const Options& options) {
+  absl::StatusOr<std::jthread> network = std::jthread();
+  if (options.round_trip_ms > 0)
+    network = DelayLoopback(absl::Milliseconds(options.round_trip_ms));
+  if (!network.ok()) return network.status();
   const std::string& name = options.workload;
   if (!options.peer.empty()) return RunPeer(options);
   if (options.via == "embedded") return RunEmbedded(options);
@@ -656,8 +668,14 @@ ExitCode Main(int argc, char** argv) {
          "runs a fixed set of workloads in turns with a peer, and prints the "
          "ratios. redlock: three redis-servers; etcd: Go clients, disks and "
          "TLS; redis-py: Python clients of one server; curator: Java clients "
-         "and disks, against ZooKeeper")
-      ->check(CLI::IsMember({"redlock", "etcd", "redis-py", "curator"}));
+         "and disks, against ZooKeeper; etcd-failover: the time without a "
+         "grant, with default and with equal election timeouts")
+      ->check(CLI::IsMember(
+          {"redlock", "etcd", "redis-py", "curator", "etcd-failover"}));
+  app.add_option("--round-trip-ms", options.round_trip_ms,
+                 "added to each round trip over TCP and UDP, between all "
+                 "servers and clients")
+      ->check(CLI::Range(0.0, 1000.0));
   app.add_option("--clients", options.clients,
                  "how many at a time, each in turn")
       ->delimiter(',')

@@ -1,6 +1,7 @@
 #include "tools/dev/benchmark/contest.h"
 
 #include <cstddef>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -56,6 +57,13 @@ std::vector<double> RatiosOf(std::vector<double> ours,
 
 }  // namespace
 
+ComparedFigure Compare(std::string name, std::string peer,
+                       const std::vector<double>& ours,
+                       const std::vector<double>& theirs) {
+  return {std::move(name), std::move(peer), Estimate::Of(ours),
+          Estimate::Of(theirs), Estimate::Of(RatiosOf(ours, theirs))};
+}
+
 absl::StatusOr<std::vector<ComparedFigure>> RunContest(const Contest& contest,
                                                        int turns) {
   // Cachalot runs between the peers, because the speed of a machine changes.
@@ -81,12 +89,9 @@ absl::StatusOr<std::vector<ComparedFigure>> RunContest(const Contest& contest,
          {contest.headline, Metric{"p99 us", &TurnFigures::p99_us},
           Metric{"client CPU us", &TurnFigures::client_cpu_us},
           Metric{"total CPU us", &TurnFigures::total_cpu_us}}) {
-      const std::vector<double> ours = ValuesOf(metric, results[kOurs]);
-      const std::vector<double> theirs = ValuesOf(metric, results[i]);
-      figures.push_back({absl::StrCat(metric.name, ", ", contest.workload),
-                         sides[i].name, Estimate::Of(ours),
-                         Estimate::Of(theirs),
-                         Estimate::Of(RatiosOf(ours, theirs))});
+      figures.push_back(Compare(
+          absl::StrCat(metric.name, ", ", contest.workload), sides[i].name,
+          ValuesOf(metric, results[kOurs]), ValuesOf(metric, results[i])));
     }
   }
   return figures;

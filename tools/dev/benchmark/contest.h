@@ -27,7 +27,7 @@ using Contestant =
     std::function<absl::StatusOr<TurnFigures>(const PairOptions&)>;
 
 struct Rival {
-  const char* name;
+  std::string name;  // of a peer: with its version
   Contestant measure;
 };
 
@@ -52,6 +52,11 @@ struct ComparedFigure {
   Estimate peers;
   Estimate ratio;  // ours to the peer's, turn by turn
 };
+
+// REQUIRES: both have a value for each turn.
+ComparedFigure Compare(std::string name, std::string peer,
+                       const std::vector<double>& ours,
+                       const std::vector<double>& theirs);
 
 // Warms each contestant until its rate is steady, and then measures `turns`
 // turns. For each peer it returns the headline, the 99th percentile and the two

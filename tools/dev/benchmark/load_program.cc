@@ -19,13 +19,15 @@ constexpr char kDebianGoPath[] = "/usr/share/gocode";
 
 }  // namespace
 
-LoadProgram LoadProgram::InPython() {
+std::string LoadProgram::FindPython() {
   // The default is the Python for which Debian installs redis-py.
   const char* const python = std::getenv("PYTHON");
-  return LoadProgram(
-      {kEnvProgram, "PYTHONPATH=tools/python",
-       python != nullptr && *python != '\0' ? python : "/usr/bin/python3", "-B",
-       "tools/dev/benchmark/load/pairs.py"});
+  return python != nullptr && *python != '\0' ? python : "/usr/bin/python3";
+}
+
+LoadProgram LoadProgram::InPython() {
+  return LoadProgram({kEnvProgram, "PYTHONPATH=tools/python", FindPython(),
+                      "-B", "tools/dev/benchmark/load/pairs.py"});
 }
 
 absl::StatusOr<LoadProgram> LoadProgram::InGo(const AgentCluster& cluster,

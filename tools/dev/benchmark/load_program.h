@@ -18,6 +18,8 @@ namespace cachalot::tools {
 // which `bazel run` sets.
 class LoadProgram {
  public:
+  // The interpreter of InPython(): $PYTHON, or else the system's.
+  static std::string FindPython();
   static LoadProgram InPython();
   // Compiles it into the folder of `cluster`, whose client certificate it uses.
   // `with_etcd` needs Debian's golang-etcd-server-dev.

@@ -19,6 +19,7 @@
 #include "tools/dev/benchmark/embedded_workload.h"
 #include "tools/dev/benchmark/etcd_cluster.h"
 #include "tools/dev/benchmark/load_program.h"
+#include "tools/dev/benchmark/peer_version.h"
 #include "tools/dev/benchmark/redlock.h"
 #include "tools/dev/benchmark/zookeeper_cluster.h"
 
@@ -66,13 +67,15 @@ absl::StatusOr<std::vector<ComparedFigure>> RunContests(
 absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedlock(
     AgentCluster& in_memory, AgentCluster& on_disks, int turns,
     absl::Duration duration) {
+  const absl::StatusOr<std::string> server = DescribeRedis();
+  if (!server.ok()) return server.status();
   const auto logging = Redlock::Start(Redlock::Log::kInMemory);
   if (!logging.ok()) return logging.status();
   const auto bare = Redlock::Start(Redlock::Log::kNone);
   if (!bare.ok()) return bare.status();
   const std::vector<Rival> redlock = {
-      {"Redlock, log in memory", AtRedlock(*logging)},
-      {"Redlock, no log", AtRedlock(*bare)}};
+      {"Redlock on " + *server + ", log in memory", AtRedlock(*logging)},
+      {"Redlock on " + *server + ", no log", AtRedlock(*bare)}};
   const Contestant agents = AtAgents(in_memory);
   std::vector<Contest> contests = {
       {kPairRate, "256 clients", {.clients = 256}, agents, redlock},
@@ -98,6 +101,8 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedlock(
 
 absl::StatusOr<std::vector<ComparedFigure>> CompareWithEtcd(
     AgentCluster& secured, int turns, absl::Duration duration) {
+  const absl::StatusOr<std::string> peer = EtcdCluster::Describe();
+  if (!peer.ok()) return peer.status();
   const auto load = LoadProgram::InGo(secured, /*with_etcd=*/true);
   if (!load.ok()) return load.status();
   const absl::StatusOr<EtcdCluster> etcd = EtcdCluster::Start(secured.folder());
@@ -111,8 +116,8 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithEtcd(
         {.clients = clients},
         AsProgram(*load, "cachalot", secured.EntryOf(leader->front()),
                   PidsOf(secured)),
-        {{"etcd", AsProgram(*load, "etcd", absl::StrJoin(etcd->addresses, ","),
-                            PidsOf(etcd->members))}}};
+        {{*peer, AsProgram(*load, "etcd", absl::StrJoin(etcd->addresses, ","),
+                           PidsOf(etcd->members))}}};
   };
   return RunContests({contest(kPairRate, "256 goroutines", 256),
                       contest(kMedianTime, "one goroutine", 1)},
@@ -121,6 +126,8 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithEtcd(
 
 absl::StatusOr<std::vector<ComparedFigure>> CompareWithCurator(
     AgentCluster& on_disks, int turns, absl::Duration duration) {
+  const absl::StatusOr<std::string> server = ZooKeeperCluster::Describe();
+  if (!server.ok()) return server.status();
   const auto load = LoadProgram::InJava(on_disks.folder());
   if (!load.ok()) return load.status();
   const auto zookeeper = ZooKeeperCluster::Start(on_disks.folder());
@@ -134,8 +141,9 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithCurator(
         {.clients = clients},
         AsProgram(*load, "cachalot", on_disks.SocketOf(leader->front()),
                   PidsOf(on_disks)),
-        {{"Curator", AsProgram(*load, "curator", zookeeper->leader,
-                               PidsOf(zookeeper->members))}}};
+        {{"Curator on " + *server,
+          AsProgram(*load, "curator", zookeeper->leader,
+                    PidsOf(zookeeper->members))}}};
   };
   return RunContests({contest(kPairRate, "64 threads", 64),
                       contest(kMedianTime, "one thread", 1)},
@@ -144,6 +152,12 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithCurator(
 
 absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedisPy(
     AgentCluster& single, int turns, absl::Duration duration) {
+  const absl::StatusOr<std::string> server = DescribeRedis();
+  if (!server.ok()) return server.status();
+  const absl::StatusOr<std::string> client =
+      AskVersion({LoadProgram::FindPython(), "-c",
+                  "import redis; print(redis.__version__)"});
+  if (!client.ok()) return client.status();
   const absl::StatusOr<std::vector<int>> ports = FreePorts(1);
   if (!ports.ok()) return ports.status();
   const absl::StatusOr<ChildProcess> redis = StartRedis(ports->front(), {});
@@ -155,7 +169,7 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedisPy(
         name,
         {.clients = clients},
         AsProgram(load, "cachalot", single.SocketOf(0), PidsOf(single)),
-        {{"redis-py",
+        {{absl::StrCat("redis-py ", *client, " on ", *server),
           AsProgram(load, "redis", absl::StrCat("127.0.0.1:", ports->front()),
                     {redis->pid()})}}};
   };

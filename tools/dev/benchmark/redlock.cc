@@ -25,6 +25,7 @@
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
 #include "io/os/socket.h"
+#include "tools/dev/benchmark/peer_version.h"
 
 namespace cachalot::tools {
 namespace {
@@ -226,13 +227,28 @@ absl::StatusOr<PairFigures> RedlockLoad::Run() {
   }
 }
 
+constexpr char kValkey[] = "valkey-server";
+constexpr char kRedis[] = "redis-server";
+
+bool HasValkey() { return AskVersion({kValkey, "--version"}).ok(); }
+
 }  // namespace
+
+absl::StatusOr<std::string> DescribeRedis() {
+  const bool is_valkey = HasValkey();
+  const absl::StatusOr<std::string> version =
+      AskVersion({is_valkey ? kValkey : kRedis, "--version"});
+  if (!version.ok()) return version.status();
+  return (is_valkey ? "Valkey " : "Redis ") + *version;
+}
 
 absl::StatusOr<ChildProcess> StartRedis(int port,
                                         const std::vector<std::string>& flags) {
   std::vector<std::string> command = {
-      "/usr/bin/env", "redis-server",     "--bind", "127.0.0.1",
-      "--port",       absl::StrCat(port), "--save", ""};
+      "/usr/bin/env", HasValkey() ? kValkey : kRedis,
+      "--bind",       "127.0.0.1",
+      "--port",       absl::StrCat(port),
+      "--save",       ""};
   command.insert(command.end(), flags.begin(), flags.end());
   absl::StatusOr<ChildProcess> server = ChildProcess::Start(std::move(command));
   if (!server.ok()) return server;

@@ -12,12 +12,16 @@
 
 namespace cachalot::tools {
 
-// Debian's redis-server on a port of loopback, without snapshots, and with more
+// The name and version of the server that StartRedis() runs: Valkey if it is in
+// $PATH, or else Redis. Errors: those of AskVersion().
+absl::StatusOr<std::string> DescribeRedis();
+
+// That server on a port of loopback, without snapshots, and with more
 // `flags`. Errors: NotFound (no redis-server), Unavailable (it did not start).
 absl::StatusOr<ChildProcess> StartRedis(int port,
                                         const std::vector<std::string>& flags);
 
-// Three of Debian's redis-server on loopback, and clients that use them as
+// Three such servers on loopback, and clients that use them as
 // Redlock does. The servers end when this is destroyed.
 class Redlock {
  public:

@@ -10,14 +10,26 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "tools/dev/benchmark/peer_version.h"
 #include "tools/dev/harness/agent_cluster.h"
 
 namespace cachalot::tools {
+namespace {
+
+constexpr char kJar[] = "/usr/share/java/zookeeper.jar";
+
+}  // namespace
+
+absl::StatusOr<std::string> ZooKeeperCluster::Describe() {
+  const absl::StatusOr<std::string> version = AskVersion(
+      {"java", "-cp", kJar, "org.apache.zookeeper.version.VersionInfoMain"});
+  if (!version.ok()) return version.status();
+  return "ZooKeeper " + *version;
+}
 
 absl::StatusOr<ZooKeeperCluster> ZooKeeperCluster::Start(
     const std::string& folder) {
   constexpr size_t kMembers = 3;
-  constexpr char kJar[] = "/usr/share/java/zookeeper.jar";
   std::error_code error;
   if (!std::filesystem::exists(kJar, error))
     return absl::NotFoundError(

@@ -12,6 +12,8 @@ namespace cachalot::tools {
 // Three of Debian's ZooKeeper on loopback, with the settings of its sample
 // configuration, so each write is synced. They end when this is destroyed.
 struct ZooKeeperCluster {
+  // Its name and version. Errors: those of AskVersion().
+  static absl::StatusOr<std::string> Describe();
   // `folder` gets their data.
   // Errors: NotFound (no ZooKeeper), and those of Eventually().
   static absl::StatusOr<ZooKeeperCluster> Start(const std::string& folder);

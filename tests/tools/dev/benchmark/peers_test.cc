@@ -1,6 +1,9 @@
+#include <signal.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "absl/time/clock.h"
 #include "gtest/gtest.h"
@@ -8,8 +11,10 @@
 #include "tools/dev/benchmark/client_workload.h"
 #include "tools/dev/benchmark/contestants.h"
 #include "tools/dev/benchmark/embedded_workload.h"
+#include "tools/dev/benchmark/failover_comparison.h"
 #include "tools/dev/benchmark/load_program.h"
 #include "tools/dev/benchmark/peer_comparison.h"
+#include "tools/dev/benchmark/peer_version.h"
 #include "tools/dev/benchmark/redlock.h"
 #include "tools/dev/benchmark/renewal_workload.h"
 
@@ -52,6 +57,17 @@ void ExpectTurns(const LoadProgram& load, AgentCluster& cluster,
   }
 }
 
+LoadProgram BuildGoLoad(const AgentCluster& cluster) {
+  // It saves compiling Go's standard library.
+  const std::string go = cluster.folder() + "/go";
+  std::filesystem::create_directory(go);
+  const absl::StatusOr<CommandResult> unpacked =
+      RunCommand({"/bin/tar", "-xf", "tests/tools/go/go_cache.tar", "-C", go},
+                 absl::Now() + absl::Minutes(1));
+  EXPECT_TRUE(unpacked.ok() && unpacked->exit_status.ok());
+  return LoadProgram::InGo(cluster, /*with_etcd=*/false).value();
+}
+
 TEST(PeersTest, RedlockClientsTakeAndReleaseLocks) {
   for (const auto log : {Redlock::Log::kNone, Redlock::Log::kInMemory}) {
     const absl::StatusOr<Redlock> redlock = Redlock::Start(log);
@@ -68,6 +84,34 @@ TEST(PeersTest, EmbeddedClientsTakeAndReleaseLocks) {
 
 TEST(PeersTest, TheFloorIsMeasured) {
   EXPECT_GT(MeasureRoundTrip(kBriefly).value(), absl::ZeroDuration());
+}
+
+TEST(PeersTest, APeerIsNamedWithItsVersion) {
+  EXPECT_EQ(AskVersion({"echo", "Valkey server v=8.1.3 sha=0:1"}).value(),
+            "8.1.3");
+  EXPECT_EQ(AskVersion({"echo", "Apache ZooKeeper, version 3.8.0-11"}).value(),
+            "3.8.0");
+  EXPECT_FALSE(AskVersion({"no-such-peer", "1.0"}).ok());
+  EXPECT_TRUE(DescribeRedis().ok());
+}
+
+TEST(PeersTest, AFailoverLastsUntilTheNextLeaderGrantsALock) {
+  AgentCluster cluster =
+      AgentCluster::Create({.security = AgentCluster::Security::kCertificates})
+          .value();
+  ASSERT_TRUE(cluster.StartAll().ok());
+  ASSERT_TRUE(cluster.AwaitVoters(0, absl::Seconds(30)).ok());
+  const LoadProgram load = BuildGoLoad(cluster);
+  const std::vector<int> agents = ChooseAgents(cluster, "all").value();
+  const auto read_term = [&] {
+    return cluster.Ask(agents.back(), {"status"}).body.value("term", 0);
+  };
+  const int term = read_term();
+  const auto time =
+      MeasureFailover(load, "cachalot", cluster.EntryOf(agents.back()),
+                      cluster.ProcessOf(agents.front()), SIGSTOP);
+  ASSERT_TRUE(time.ok()) << time.status();
+  EXPECT_GT(read_term(), term);
 }
 
 TEST(PeersTest, EachInterfaceAndACrowdTakeLocks) {
@@ -92,17 +136,9 @@ TEST(PeersTest, TheLoadProgramsTakeAndKeepLocks) {
   ASSERT_TRUE(cluster.StartAll().ok());
   ASSERT_TRUE(cluster.AwaitVoters(0, absl::Seconds(30)).ok());
   ExpectTurns(LoadProgram::InPython(), cluster, cluster.SocketOf(0));
-  // It saves compiling Go's standard library.
-  const std::string go = cluster.folder() + "/go";
-  std::filesystem::create_directory(go);
-  const absl::StatusOr<CommandResult> unpacked =
-      RunCommand({"/bin/tar", "-xf", "tests/tools/go/go_cache.tar", "-C", go},
-                 absl::Now() + absl::Minutes(1));
-  ASSERT_TRUE(unpacked.ok() && unpacked->exit_status.ok());
-  ExpectTurns(LoadProgram::InGo(cluster, /*with_etcd=*/false).value(), cluster,
-              cluster.EntryOf(0));
-  std::filesystem::remove_all(go +
-                              "/src");  // MeasureRenewals() copies it again
+  ExpectTurns(BuildGoLoad(cluster), cluster, cluster.EntryOf(0));
+  // MeasureRenewals() copies it again.
+  std::filesystem::remove_all(cluster.folder() + "/go/src");
   for (const bool in_go : {false, true}) {
     const auto renewals = MeasureRenewals(
         cluster,

@@ -1,9 +1,11 @@
 // Load is the Go load of tools:bench. It prints its figures as one line of JSON.
 //
 //	load cachalot|etcd ADDRESSES GOROUTINES SECONDS
+//	load cachalot-failover|etcd-failover ADDRESS GOROUTINES SECONDS
 //	load hold ADDRESSES CLIENTS SECONDS LOCKS
 //
-// The first form runs one turn, and another for each line of its input.
+// The first two forms run one turn, and another for each line of their input.
+// A turn of the second lasts until its first pair, and ignores the numbers.
 // ADDRESSES are separated by commas. The certificates are those of
 // $CACHALOT_CLIENT_CERT, _KEY and _CA.
 package main
@@ -74,6 +76,28 @@ func measurePairs(take pair, goroutines int, duration time.Duration) figures {
 	}
 }
 
+// awaitPair begins an attempt with a new key every few milliseconds, until one succeeds.
+func awaitPair(take pair) figures {
+	start, ticker := time.Now(), time.NewTicker(5*time.Millisecond)
+	defer ticker.Stop()
+	done := make(chan time.Duration, 1)
+	for {
+		go func(key string) {
+			if take(key) == nil {
+				select {
+				case done <- time.Since(start):
+				default:
+				}
+			}
+		}("attempt/" + strconv.FormatInt(time.Now().UnixNano(), 10))
+		select {
+		case taken := <-done:
+			return figures{"pairs": 1, "p50_us": taken.Seconds() * 1e6}
+		case <-ticker.C:
+		}
+	}
+}
+
 func main() {
 	log.SetFlags(0)
 	output := json.NewEncoder(os.Stdout)
@@ -82,10 +106,15 @@ func main() {
 	}
 	addresses, clients := strings.Split(os.Args[2], ","), must(strconv.Atoi(os.Args[3]))
 	duration := must(time.ParseDuration(os.Args[4] + "s"))
-	if connect := systems[os.Args[1]]; connect != nil {
+	system := strings.TrimSuffix(os.Args[1], "-failover")
+	if connect := systems[system]; connect != nil {
 		take, input := connect(addresses), bufio.NewScanner(os.Stdin)
 		for isAsked := true; isAsked; isAsked = input.Scan() {
-			must(0, output.Encode(measurePairs(take, clients, duration)))
+			if system == os.Args[1] {
+				must(0, output.Encode(measurePairs(take, clients, duration)))
+			} else {
+				must(0, output.Encode(awaitPair(take)))
+			}
 		}
 	} else if os.Args[1] == "hold" && len(os.Args) == 6 {
 		hold(addresses, clients, duration, must(strconv.Atoi(os.Args[5])), output)
