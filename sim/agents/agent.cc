@@ -111,6 +111,8 @@ void Agent::Stepped(const World& world, const Actions& actions) {
   for (const Action& action : actions) {
     if (const auto* session = std::get_if<AnnounceSession>(&action)) {
       Step(world.Read(host_), *session);
+      if (session->session != SessionId())
+        cluster_ = world.node(host_)->identity().cluster;
       if (embedder_.has_value()) embedder_->OnSession(*session);
       has_news = true;
     } else if (const auto* answer = std::get_if<AnswerRequest>(&action)) {
@@ -176,7 +178,7 @@ void Agent::TellPromises(const World& world) {
     // A grant that no client has heard of may be undone at any time.
     if (!custody.is_portable() || custody.promised_end == FastInstant())
       continue;
-    judge_->NoteAgentPromise(world, host_, custody.key, token,
+    judge_->NoteAgentPromise(world, host_, cluster_, custody.key, token,
                              grants.PromisableEnd(custody));
   }
 }

@@ -107,6 +107,9 @@ class Agent {
   bool has_had_clients_ = false;  // only they have portable grants
   bool has_work_ = false;
   AnnounceStanding standing_;
+  // Of the last session. The node may be in another cluster already, but the
+  // agent keeps the detached grants of this one until its next session (A8).
+  ClusterId cluster_;
   // The custodian's number of each of the world's requests, until its answer or
   // the end of its grant; and the reverse, until its answer.
   std::map<RequestId, RequestId> own_numbers_;

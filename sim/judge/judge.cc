@@ -221,10 +221,10 @@ void Judge::NoteHolderBelief(const World& world, HostId host,
   CheckHolderBelief(evidence_, world, host, belief);
 }
 
-void Judge::NoteAgentPromise(const World& world, HostId host,
+void Judge::NoteAgentPromise(const World& world, HostId host, ClusterId cluster,
                              const std::string& key, FencingToken token,
                              FastInstant end) {
-  CheckAgentPromise(evidence_, world, host, key, token, end);
+  CheckAgentPromise(evidence_, world, host, cluster, key, token, end);
 }
 
 bool Judge::HadConflict(NodeId member, const std::string& key,

@@ -49,9 +49,11 @@ class Judge : public Watcher {
   void NoteHolderBelief(const World& world, HostId host,
                         const HolderBelief& belief);
 
-  // The agent at `host` would promise a portable grant until `end`.
-  void NoteAgentPromise(const World& world, HostId host, const std::string& key,
-                        FencingToken token, FastInstant end);
+  // The agent at `host` would promise a portable grant of `cluster` until
+  // `end`.
+  void NoteAgentPromise(const World& world, HostId host, ClusterId cluster,
+                        const std::string& key, FencingToken token,
+                        FastInstant end);
 
   SharedRenewals& shared_renewals() { return evidence_.shared_renewals; }
 

@@ -79,10 +79,9 @@ void CheckHolderBelief(Evidence& evidence, const World& world, HostId host,
 }
 
 void CheckAgentPromise(Evidence& evidence, const World& world, HostId host,
-                       const std::string& key, FencingToken token,
-                       FastInstant end) {
-  const auto found =
-      evidence.clusters.find(evidence.processes.at(host).cluster);
+                       ClusterId granted_in, const std::string& key,
+                       FencingToken token, FastInstant end) {
+  const auto found = evidence.clusters.find(granted_in);
   const RealInstant until = RealTimeOf(world, host, end);
   if (!evidence.options.clocks_in_bound || found == evidence.clusters.end() ||
       until <= world.now()) {

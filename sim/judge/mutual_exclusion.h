@@ -29,8 +29,8 @@ RealInstant RealTimeOf(const World& world, HostId host, FastInstant until);
 void CheckHolderBelief(Evidence& evidence, const World& world, HostId host,
                        const HolderBelief& belief);
 void CheckAgentPromise(Evidence& evidence, const World& world, HostId host,
-                       const std::string& key, FencingToken token,
-                       FastInstant end);
+                       ClusterId granted_in, const std::string& key,
+                       FencingToken token, FastInstant end);
 
 }  // namespace cachalot::sim
 
