@@ -9,6 +9,7 @@ room(
         "//engine/legacy",
         "//engine/node",
         "//engine/types",
+        "//sim/audit",
         "//sim/checkers",
         "//sim/clients",
         "//sim/judge",

@@ -69,7 +69,9 @@ EmbeddedCaller& Agent::Call(const World& world) {
 }
 
 void Agent::Step(const Now& now, AgentEvent&& event) {
+  audit_.Before(custodian_, now, event);
   spare_ = custodian_.Step(now, std::move(event), std::move(spare_));
+  audit_.After(custodian_, now, spare_);
   for (AgentAction& action : spare_) {
     std::visit(
         Overloaded{
@@ -159,6 +161,7 @@ void Agent::Stepped(const World& world, const Actions& actions) {
     DeliverToEmbedder(world);
   }
   if (has_news && has_had_clients_) TellPromises(world);
+  ReportAudit(world);
   // The clocks may have jumped, or the process may have been resumed.
   due_ = has_work_ ? world.now() : FindDue(world);
 }
@@ -181,6 +184,11 @@ void Agent::TellPromises(const World& world) {
     judge_->NoteAgentPromise(world, host_, cluster_, custody.key, token,
                              grants.PromisableEnd(custody));
   }
+}
+
+void Agent::ReportAudit(const World& world) {
+  if (Complaint complaint = audit_.TakeComplaint())
+    judge_->Complain(world, host_, *std::move(complaint));
 }
 
 void Agent::BeginLeave(const World& world, const LeaveRequested& how,
@@ -217,7 +225,11 @@ void Agent::RunTurn(World& world) {
   Step(now, TurnEnded());
   DeliverToEmbedder(world);
   Submit(world);
-  if (recounts) custodian_.CheckInvariants();
+  if (recounts) {
+    custodian_.CheckInvariants();
+    audit_.Recount(custodian_);
+  }
+  ReportAudit(world);
   for (const LeaveRequested& how : std::exchange(leaves_, {}))
     world.LeaveNow(host_, how);
   due_ = FindDue(world);

@@ -12,6 +12,7 @@
 #include "sim/agents/connections.h"
 #include "sim/agents/embedded_caller.h"
 #include "sim/agents/embedded_program.h"
+#include "sim/audit/agent_audit.h"
 #include "sim/judge/judge.h"
 #include "sim/world/world.h"
 
@@ -83,10 +84,12 @@ class Agent {
   void DeliverToEmbedder(const World& world);
   RealInstant FindDue(const World& world) const;
   void TellPromises(const World& world);
+  void ReportAudit(const World& world);
 
   HostId host_;
   Judge* judge_;
   Custodian custodian_;
+  AgentAudit audit_{{kRestrictedName, kUnrestrictedPrefix}};
   size_t remote_max_;  // with the spare ones
   const StepAgent step_ = [this](const Now& now, AgentEvent&& event) {
     Step(now, std::move(event));

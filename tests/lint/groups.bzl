@@ -34,6 +34,7 @@ TIDY_GROUPS = {
     ],
     "sim": [
         "//sim/agents:agents",
+        "//sim/audit:audit",
         "//sim/calm:calm",
         "//sim/checkers:checkers",
         "//sim/clients:clients",
