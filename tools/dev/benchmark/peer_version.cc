@@ -33,7 +33,7 @@ absl::StatusOr<std::string> AskVersion(
   if (!result.ok()) return result.status();
   for (const absl::string_view word :
        absl::StrSplit(result->output, absl::ByAnyChar(" =-,\n"))) {
-    if (result->exit_status.ok() && IsVersion(word)) return std::string(word);
+    if (result->exit_status.ok() && IsVersion(word)) return absl::StrCat(word);
   }
   return absl::NotFoundError(
       absl::StrCat("cannot find the peer's version; install the packages that "
