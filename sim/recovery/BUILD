@@ -8,6 +8,7 @@ room(
         "//engine/node",
         "//engine/types",
         "//sim/agents",
+        "//sim/checkers",
         "//sim/clients",
         "//sim/judge",
         "//sim/world",

@@ -9,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/node/node.h"
+#include "sim/checkers/checkers.h"
+#include "sim/judge/quorums.h"
 #include "sim/recovery/excuse.h"
 #include "sim/world/chance.h"
 
@@ -25,12 +27,15 @@ bool Operator::MayBeTold(HostId host) const {
   if (!has_founders && host != HostId(1)) {
     const Node* const founder = world_.node(HostId(1));
     if (founder == nullptr) return false;
-    // It cannot see the loss if it has missed a change of voters.
+    // It cannot see the loss if it has missed a change of voters: it no longer
+    // votes, or a quorum of the former voters still answers it.
     const ClusterId cluster = founder->identity().cluster;
     const bool is_stale =
         !cluster.IsNone() && founder->FindRecovery() == Recovery::kMayElect &&
         founder->consensus().IsVoter(founder->id()) &&
-        !judge_.configuration(cluster).Contains(founder->id());
+        (!judge_.configuration(cluster).Contains(founder->id()) ||
+         CanCommit(FindAble(world_, cluster),
+                   {founder->consensus().configuration()}));
     return is_stale ||
            !(founder->options().bootstrap || founder->options().is_own_seed);
   }
