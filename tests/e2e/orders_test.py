@@ -157,6 +157,7 @@ class OrdersTest(RunbookTest):
         for command in ["value", "k"], ["locks"], ["members"]:
             result = survivor.run(*command, "--timeout", "200ms")
             self.assert_refused(result, 4, "no answer from the cluster within 200ms; quorum lost")
+        self.assertIn("quorum lost", survivor.run("try", "k", "--timeout", "200ms").stdout)
 
     def test_voters_that_rejoin_without_their_logs_are_named(self) -> None:
         survivor = self.lose_two_volumes()

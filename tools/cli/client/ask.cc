@@ -14,6 +14,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "io/local/protocol.h"
 #include "io/os/escape.h"
 #include "io/telemetry/survival_text.h"
@@ -67,19 +68,20 @@ std::string RefusalInWords(absl::string_view doing, const Answer& answer) {
   return words;
 }
 
-// Why the agent cannot answer for its cluster. Empty if the agent knows no
-// cause, or does not report its status either.
-std::string AskForOutage(LocalClient& client) {
-  const WaitDeadline deadline = WaitDeadline::After(absl::Milliseconds(250));
-  const uint64_t id = client.Send(StatusRequest());
-  if (!client.Flush(deadline.left()).ok()) return "";
-  const absl::StatusOr<std::optional<LocalReply>> reply =
-      Await(client, id, deadline);
-  if (!reply.ok() || !reply->has_value() || !(*reply)->status.has_value())
-    return "";
-  const AgentStatus& status = *(*reply)->status;
-  const std::string outage = GreetingOf(status).outage;
-  return outage.empty() ? DescribeOutage(status.outage) : outage;
+// An agent without a leader answers only after its own timeout, so a command
+// with a shorter one hears nothing. If that agent still reports its status, the
+// answer gets the true cause.
+Answer ExplainSilence(ClientOptions options, Answer answer) {
+  absl::string_view when = answer.text;
+  if (!absl::ConsumePrefix(&when, "no answer from the agent")) return answer;
+  options.timeout = absl::Milliseconds(250);
+  const std::optional<LocalReply> reply = AskQuietly(options, StatusRequest());
+  if (!reply.has_value() || !reply->status.has_value()) return answer;
+  std::string cause = GreetingOf(*reply->status).outage;
+  if (cause.empty()) cause = DescribeOutage(reply->status->outage);
+  if (!cause.empty())
+    answer.text = absl::StrCat("no answer from the cluster", when, "; ", cause);
+  return answer;
 }
 
 // Errors: Unavailable (the request was not sent, or only reads), Unknown (no
@@ -101,10 +103,8 @@ absl::StatusOr<LocalReply> Ask(const ClientOptions& options,
   } else if (Interrupted()) {
     why = "interrupted before the agent answered";
   } else {
-    const std::string outage = AskForOutage(client);
-    why = absl::StrCat(
-        "no answer from the ", outage.empty() ? "agent" : "cluster", " within ",
-        Words(options.timeout), outage.empty() ? "" : "; ", outage);
+    why = absl::StrCat("no answer from the agent within ",
+                       Words(options.timeout));
   }
   return is_read ? absl::UnavailableError(why) : absl::UnknownError(why);
 }
@@ -182,7 +182,8 @@ absl::StatusOr<std::optional<LocalReply>> Await(LocalClient& client,
 }
 
 ExitCode Refuse(const ClientOptions& options, absl::string_view doing,
-                const Answer& answer) {
+                const Answer& refusal) {
+  const Answer answer = ExplainSilence(options, refusal);
   if (options.json) {
     // The exit code says more than that nobody reads the rest.
     static_cast<void>(WriteJson(ObjectToJson(WriteRefusal, answer),

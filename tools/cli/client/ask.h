@@ -88,7 +88,7 @@ std::optional<LocalReply> AskQuietly(const ClientOptions& options,
 
 // Prints that the request was not granted, for people or for machines.
 ExitCode Refuse(const ClientOptions& options, absl::string_view doing,
-                const Answer& answer);
+                const Answer& refusal);
 
 // What came instead of an answer, as an answer.
 Answer NoAnswer(const absl::Status& status);
