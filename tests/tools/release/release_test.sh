@@ -58,7 +58,7 @@ cd "${release}"
 sha256sum --check SHA256SUMS
 [[ "$(wc -l < SHA256SUMS)" == 12 ]]
 [[ -s compose.yaml && -s kubernetes.yaml ]]
-grep -q 'Milo Yip' NOTICES
+grep -q 'Niels Lohmann' NOTICES
 grep -q '^openssl ' NOTICES
 grep 'lacks /usr/share/doc' NOTICES && exit 1
 
