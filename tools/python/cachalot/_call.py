@@ -111,15 +111,15 @@ class Request:
         self.renew = renew
         self.raise_on_loss = raise_on_loss
         self.cancel = cancel
-        self.mode = _arguments.to_bytes(mode)
+        self.mode = b"exclusive" if mode == "exclusive" else _arguments.to_bytes(mode)
         self.permits = _arguments.to_count(permits)
         self.takes = _arguments.to_count(takes)
         locks = [holding] if isinstance(holding, cachalot.Lock) else holding
         self.holding = [held.token for held in locks]
         self.must_progress = must_progress
-        self.delay_ms = _arguments.to_ms(delay or None)
+        self.delay_ms = _arguments.to_ms(delay) if delay else 0
         self.cache = cache
-        self.hold_ms = _arguments.to_ms(hold_at_least or None)
+        self.hold_ms = _arguments.to_ms(hold_at_least) if hold_at_least else 0
         self.hold_at_most = NEVER if hold_at_most is None else _arguments.to_seconds(hold_at_most)
         self.ticket: Optional[Ticket] = None
         if self.hold_at_most != NEVER:

@@ -24,6 +24,8 @@ _UPGRADE = (
 _NO_SIGNAL = getattr(socket, "MSG_NOSIGNAL", 0)
 
 encode = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
+# json.loads() takes as long to find the encoding and the spaces as to read a reply.
+_decode = json.JSONDecoder().raw_decode
 
 
 class Untrusted(OSError):
@@ -147,7 +149,10 @@ class Stream:
         self._deliver = deliver
 
     def send(self, requests: list[Json]) -> None:
-        self.connections[0].write("\n".join([*map(encode, requests), ""]).encode())
+        # One call for all, because each call builds an encoder. Only a request begins with "id",
+        # and a string cannot contain that text, since its quotes are escaped.
+        lines = encode(requests)[1:-1].replace(',{"id":', '\n{"id":')
+        self.connections[0].write(f"{lines}\n".encode())
 
     def on_readable(self, connection: Connection) -> None:
         connection.read()
@@ -156,7 +161,10 @@ class Stream:
             if len(connection.input) > _BODY_BYTES_MAX:
                 raise ConnectionError("the answer is too long")
             return
-        lines = connection.input[:end].replace(b"\n", b",")
+        text = "[%s]" % connection.input[:end].decode().replace("\n", ",")
         del connection.input[:end + 1]
-        for each in json.loads(b"[%b]" % lines):
+        responses, size = _decode(text)
+        if size != len(text):
+            raise ValueError("a line has more than one value")
+        for each in responses:
             self._deliver(each["id"], Reply(each["status"], each["body"]))

@@ -13,7 +13,7 @@ import functools
 import os
 import threading
 import weakref
-from typing import Any, Callable, Optional, Union
+from typing import Any, Callable, Iterator, Optional, Union
 
 from cachalot import _futex, _loan, _losses, _process, _unpatched
 from cachalot._calls import Call
@@ -40,6 +40,7 @@ _SLEEP_MAX = 0.1
 # For how long close() waits for the releases.
 CLOSE_PATIENCE = 3.0
 _POLLIN, _POLLOUT = 1, 4
+_NO_RING: Iterator[int] = iter(())
 
 FAILED = Reply.failure(
     "failed",
@@ -112,7 +113,10 @@ class Driver:
         self._awaited: dict[Future, Optional[CancelEvent]] = {}
         self._look_for_cancels_at = 0.0
         self._outages = Outages(self.holder)
-        self._is_running = self._is_asleep = False
+        self._is_running = False
+        # While the thread sleeps, the first next() rings the bell. Each ring lets another thread
+        # take the interpreter's lock, so one must suffice. No interrupt can split a call into C.
+        self._first_ring: Iterator[int] = _NO_RING
         self._running = _unpatched.allocate_lock()
         self._bell, self._button = _socket_pair()
         # A local agent gets the read end, and frees the locks when the write end is closed.
@@ -136,13 +140,19 @@ class Driver:
         self.commands.append(command)
         if not self._is_running:
             _unpatched.start_thread(self._run, ())
-        elif self._is_asleep:
-            self.ring()
+        else:
+            self._ring(self._first_ring)
 
     def ring(self) -> None:
         """Wakes the thread, and a borrower."""
+        self._ring(self._new_ring())
+
+    def _new_ring(self) -> Iterator[int]:
+        return map(self._button.send, (b"!",))
+
+    def _ring(self, ring: Iterator[int]) -> None:
         try:
-            self._button.send(b"!")
+            next(ring, None)
         except OSError as error:
             # The bell is ringing, or the thread has ended.
             if not is_raised_here(error):
@@ -359,9 +369,9 @@ class Driver:
     ) -> list[int]:
         bell = self._bell.fileno()
         writers = [each for each, (_, _, connection) in connections.items() if connection.output]
-        self._is_asleep = True
+        self._first_ring = self._new_ring()
         ready = _wait([bell, *connections], writers, 0 if self.commands else seconds)
-        self._is_asleep = False
+        self._first_ring = _NO_RING
         if bell in ready:
             ready.remove(bell)
             self._bell.recv(4096)

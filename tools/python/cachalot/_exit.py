@@ -18,6 +18,9 @@ from cachalot import _watch
 
 F = TypeVar("F", bound=Callable[..., None])
 
+# A cache of size 0 only counts calls. It does so in C, where no interrupt arrives.
+_count_calls = functools.lru_cache(maxsize=0)
+
 
 def guarded(method: F) -> F:
     """Decorates Lock.__exit__(), which must clear `_exit_guard` when its work is done."""
@@ -31,8 +34,7 @@ class _Guarded:
     def __get__(self, lock: Optional[cachalot.Lock], owner: Any = None) -> Callable[..., None]:
         if lock is None:
             return self._method
-        # A cache of size 0 only counts calls. It does so in C, where no interrupt arrives.
-        counted = functools.lru_cache(maxsize=0)(self._method)
+        counted = _count_calls(self._method)
         # The interpreter may drop a bound method before the call, but keeps a partial.
         bound = functools.partial(counted, lock)
         if lock._entries:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import binascii
+import functools
 import math
 from typing import Any, Dict, NamedTuple, Optional
 
@@ -51,6 +52,7 @@ def read_printable(body: Json, name: str) -> str:
     return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
 
 
+@functools.lru_cache(maxsize=64)
 def to_duration(seconds: float) -> str:
     return f"{max(0, math.ceil(round(seconds * 1000, 3)))}ms"
 
