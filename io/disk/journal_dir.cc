@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <limits>
 #include <optional>
@@ -446,7 +447,17 @@ absl::Status JournalDir::Output::Reserve(uint64_t end) {
   const uint64_t needed = end + kJournalRoomBytes;
   if (needed <= size) return absl::OkStatus();
   const uint64_t wanted = (needed / kReserveBytes + 1) * kReserveBytes;
-  return Append(std::string(wanted - size, '\0'));
+  // Nothing writes to it, so all of its pages are the kernel's one page of
+  // zeros. A buffer from the heap would take a page fault for each.
+  static std::array<char, kReserveBytes> zeros;
+  const absl::string_view piece(zeros.data(), zeros.size());
+  for (uint64_t at = size; at < wanted; at += piece.size()) {
+    const absl::Status written =
+        WriteBytes(file.get(), at, piece.substr(0, wanted - at), "write");
+    if (!written.ok()) return written;
+  }
+  size = wanted;
+  return absl::OkStatus();
 }
 
 absl::Status JournalDir::Output::Sync() const {
