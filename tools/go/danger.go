@@ -10,6 +10,7 @@ import (
 // danger ends the waits of calls that take no context, while a leadership is
 // in danger. Otherwise a work that obeys its context could overrun in a deferred
 // Release. A renewal, an overrun or the return of the work ends the danger.
+// A failed driver is in danger for ever.
 type danger struct {
 	terms  int                           // those in danger; under the driver's mutex
 	signal atomic.Pointer[chan struct{}] // closed while there are any

@@ -110,6 +110,7 @@ func (d *driver) hasFailed() bool {
 // lifeline stays open, and so do the connections to an agent of 0.9.1, which would free them at once.
 func (d *driver) fail() {
 	close(d.failed)
+	d.danger.enter() // for good, which wakes the releases
 	if d.onFailure != nil {
 		d.onFailure()
 	}
@@ -305,6 +306,9 @@ func (d *driver) await(ctx context.Context, replies replies, abandon func()) (*w
 	case reply = <-replies:
 	case <-inDanger:
 		d.do(func() {}) // the call begins, and may be answered without the cluster
+		if d.hasFailed() {
+			return nil, afterPanic(true)
+		}
 		if reply = notAwaited(); len(replies) > 0 {
 			reply = <-replies
 		}

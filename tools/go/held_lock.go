@@ -287,8 +287,6 @@ func (l *HeldLock) release(heir string) (bool, *Error) {
 		if d.do(func() { l.answerRelease(notAwaited()) }); d.hasFailed() {
 			return false, afterPanic(true)
 		}
-	case <-d.failed:
-		return false, afterPanic(true)
 	}
 	if l.result == nil {
 		return false, &Error{Reason: l.err()}

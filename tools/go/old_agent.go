@@ -125,10 +125,10 @@ func (o *oldAgent) serve(ctx context.Context, route string, body *wire.Body) *wi
 				route, each.TTL, each.Binds = "renew", lock.TTL, body.Binds
 			}
 			running.Add(1)
-			go func(result *wire.Item) {
+			go func(result *wire.Result) {
 				defer running.Done()
-				*result = o.exchange(ctx, route, &each).Item
-			}(&reply.Locks[i])
+				*result = o.exchange(ctx, route, &each).Result
+			}(&reply.Locks[i].Result)
 		}
 		running.Wait()
 		return reply
@@ -215,7 +215,7 @@ func (c *plainConnection) exchange(ctx context.Context, route string, body *wire
 		_ = c.socket.(interface{ CloseWrite() error }).CloseWrite()
 		response, isWithdrawn = <-c.responses, true
 	}
-	reply = &wire.Reply{Status: response.status}
+	reply = wire.NewReply(response.status)
 	var status struct {
 		*wire.Reply
 		Locks      json.RawMessage `json:"locks"` // a number here

@@ -28,7 +28,9 @@ func TestDecodeAgreesWithEncodingJSON(t *testing.T) {
 					var want wire.Response
 					isValid := json.Unmarshal(changed, &want) == nil && want.Body != nil
 					if isValid {
-						want.Body.Status = want.Status
+						if want.Body.Status = want.Status; want.Body.Details == nil {
+							want.Body.Details = &wire.Details{}
+						}
 					}
 					got, err := wire.Decode(changed)
 					if isValid != (err == nil) || isValid && !reflect.DeepEqual(got, want) {
@@ -42,7 +44,7 @@ func TestDecodeAgreesWithEncodingJSON(t *testing.T) {
 
 // The garbage collector takes the largest part of a busy client's time. Parallel tests wait meanwhile.
 func TestAPairStaysWithinItsBudget(t *testing.T) {
-	const pairs, allocationsMax, bytesMax = 1000, 42, 4400
+	const pairs, allocationsMax, bytesMax = 1000, 42, 3400
 	client := coordinator(t, nil, startCluster(t, 1).agents[0].socket)
 	must(t, client.Connect())
 	var before, after runtime.MemStats

@@ -31,9 +31,8 @@ func TestALockIsStillRenewedAfterANoticeThatArrivesWithARenewal(t *testing.T) {
 		if open[route] == 0 {
 			t.Fatalf("no request for %s is open at %v", route, h.Timers.Now)
 		}
-		reply := &wire.Reply{}
+		reply := wire.NewReply(200)
 		must(t, json.Unmarshal([]byte(body), reply))
-		reply.Status = 200
 		h.Chooser.OnReply(link, open[route], reply)
 		delete(open, route)
 	}

@@ -26,11 +26,11 @@ func hang(t *testing.T, terms holder.Terms, grantedAt, end time.Duration) {
 	}
 	h.Flush()
 	link, leaseEnd := h.Chooser.Links[0], time.Duration(0)
-	promise := func(text string) wire.Item {
+	promise := func(text string) wire.Result {
 		ttl, err := time.ParseDuration(text)
 		must(t, err)
 		leaseEnd = holder.Max(leaseEnd, h.Timers.Now+ttl)
-		return wire.Item{Outcome: "ok", ValidMs: holder.Min(ttl, time.Minute).Milliseconds()}
+		return wire.Result{Outcome: "ok", ValidMs: holder.Min(ttl, time.Minute).Milliseconds()}
 	}
 	answer := func(request wire.Request) {
 		reply := wire.OK()
@@ -40,11 +40,11 @@ func hang(t *testing.T, terms holder.Terms, grantedAt, end time.Duration) {
 		case "hello":
 			must(t, json.Unmarshal([]byte(`{"ready": true, "id": "1", "cluster": "1", "scopes": [""]}`), reply))
 		case "acquire", "renew-shared":
-			reply.Item = promise(request.Body.TTL)
+			reply.Result = promise(request.Body.TTL)
 			reply.Token, reply.Portable = request.ID, true
 		case "renew-many":
 			for _, each := range request.Body.Locks {
-				reply.Locks = append(reply.Locks, promise(each.TTL))
+				reply.Locks = append(reply.Locks, wire.Item{Result: promise(each.TTL)})
 			}
 		}
 		h.Chooser.OnReply(link, request.ID, reply)

@@ -67,7 +67,7 @@ func (a *Agent) serve(route string, body *wire.Body, respond holder.Handler) *wi
 	case "renew-many":
 		for _, each := range body.Locks {
 			renewal := wire.Body{Claim: wire.Claim{Name: each.Name}, Who: body.Who, TTL: each.TTL}
-			reply.Locks = append(reply.Locks, a.serveHolder("renew", &renewal).Item)
+			reply.Locks = append(reply.Locks, wire.Item{Result: a.serveHolder("renew", &renewal).Result})
 		}
 	case "notices":
 		a.listener = respond
@@ -167,7 +167,7 @@ func (a *Agent) revoke(key string, token int64, reason string) *wire.Reply {
 		if c.revocation == nil {
 			c.revocation = &wire.MustRelease{Reason: "revoked", Text: reason}
 			a.expireAt(c, holder.Min(c.end, a.timers.Now+promiseMax))
-			a.news = append(a.news, wire.Item{Name: wire.Name{Token: c.token}, Outcome: "ok", MustRelease: c.revocation})
+			a.news = append(a.news, wire.Item{Result: wire.Result{Name: wire.Name{Token: c.token}, Outcome: "ok", MustRelease: c.revocation}})
 			a.record(c, c.keys, wire.Item{Event: "revoked", Reason: reason})
 		}
 	}

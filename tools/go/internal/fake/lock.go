@@ -48,7 +48,7 @@ func (c *claim) holds(other *claim) bool {
 }
 
 func (c *claim) describe(key string) wire.Item {
-	item := wire.Item{Name: wire.NameOf(key, c.token), Demand: c.demands[key], Member: memberName}
+	item := wire.Item{Result: wire.Result{Name: wire.NameOf(key, c.token)}, Demand: c.demands[key], Member: memberName}
 	if item.Owner, item.OwnerBase64 = c.body.Owner, c.body.OwnerBase64; item.Permits > 0 {
 		item.Mode = ""
 	}

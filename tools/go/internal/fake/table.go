@@ -223,6 +223,6 @@ func (t *table) record(c *claim, keys []string, event wire.Item) {
 }
 
 func (t *table) recordOfKey(key, event string) {
-	t.history = append(t.history, wire.Item{Name: wire.NameOf(key, 0), Event: event})
+	t.history = append(t.history, wire.Item{Result: wire.Result{Name: wire.NameOf(key, 0)}, Event: event})
 	t.onEvent()
 }

@@ -156,7 +156,7 @@ func (a *Acquisition) onAnswer(reply *wire.Reply) {
 		}
 		a.Lease, lease.Name.Token = lease, reply.Token
 		h.pin(lease, h.Chooser.active)
-		h.Leases.add(lease, call.sentAt, &reply.Item)
+		h.Leases.add(lease, call.sentAt, &reply.Result)
 		if a.OnDone != nil {
 			h.Timers.Set(&a.timer, Max(a.answerBy, h.Timers.Now+h.timeout), a.Abandon)
 		}

@@ -1,7 +1,6 @@
 package holder
 
 import (
-	"sort"
 	"time"
 
 	"example.com/cachalot/internal/wire"
@@ -40,6 +39,7 @@ type Call struct {
 	acquire    *Acquisition             // that this call belongs to, if it is an acquire
 
 	number          int64 // zero unless it is open
+	previous, next  *Call // in Calls.open
 	link            *Link // where a copy is open
 	sentAs          int64 // the id of that copy
 	sentAt          time.Duration
@@ -70,7 +70,7 @@ func (c *Call) isDecidedBy(reply *wire.Reply) bool {
 type Calls struct {
 	timers  *Timers
 	chooser *Chooser
-	open    map[*Call]struct{}
+	open    callList
 	last    int64
 	queues  [2][]*Call
 	blocked []*Call // those that could not be prepared
@@ -78,7 +78,8 @@ type Calls struct {
 
 func (c *Calls) begin(call *Call) {
 	c.last++
-	call.number, c.open[call] = c.last, struct{}{}
+	call.number = c.last
+	c.open.add(call)
 	c.timers.Set(&call.deadline, call.AnswerBy, func() { c.GiveUp(call) })
 	c.enqueue(call)
 }
@@ -88,7 +89,7 @@ func (c *Calls) Finish(call *Call, reply *wire.Reply) {
 	if call.number == 0 {
 		return
 	}
-	delete(c.open, call)
+	c.open.remove(call)
 	c.timers.Stop(&call.deadline)
 	c.timers.Stop(&call.pause)
 	if call.Route == "events" && call.link != nil {
@@ -134,17 +135,8 @@ func (c *Calls) Explain(call *Call) *wire.Reply {
 	return wire.Failure(0, "unavailable", problem)
 }
 
-func (c *Calls) inOrder() []*Call {
-	calls := make([]*Call, 0, len(c.open))
-	for call := range c.open {
-		calls = append(calls, call)
-	}
-	sort.Slice(calls, func(i, j int) bool { return calls[i].number < calls[j].number })
-	return calls
-}
-
 func (c *Calls) refuseAll(reply *wire.Reply) {
-	for _, call := range c.inOrder() {
+	for _, call := range c.open.inOrder() {
 		if !call.isCleanUp {
 			c.Finish(call, reply)
 		}
@@ -153,7 +145,7 @@ func (c *Calls) refuseAll(reply *wire.Reply) {
 
 func (c *Calls) onLinkChanged() {
 	c.queues, c.blocked = [2][]*Call{}, nil
-	for _, call := range c.inOrder() {
+	for _, call := range c.open.inOrder() {
 		call.isInDoubt = call.isInDoubt || call.HasEffect && call.link != nil
 		call.link, call.retries = nil, 0
 		c.timers.Stop(&call.pause)

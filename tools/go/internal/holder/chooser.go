@@ -69,7 +69,8 @@ func (l *Link) IsReady() bool { return l.unreadySince == Never }
 func (l *Link) ask(route string, body *wire.Body, onReply Handler) {
 	l.lastID++
 	l.pending[l.lastID] = onReply
-	l.Outbox = append(l.Outbox, wire.Request{ID: l.lastID, Route: route, Body: body})
+	isFirstCaller := l.hello != nil && l.hello.Caller == body.FirstCaller
+	l.Outbox = append(l.Outbox, wire.Request{ID: l.lastID, Route: route, Body: body, IsFirstCaller: isFirstCaller})
 }
 
 // needs is what the client's locks and calls ask of an agent.
@@ -79,7 +80,7 @@ type needs struct {
 	stalledSince time.Duration  // since when no renewal was confirmed
 	immovable    map[int64]bool // locks that only that member can renew or release
 	member       string
-	secret       map[int64]bool // locks that have a secret
+	secrets      int // the number of locks that have a secret
 
 	// Until then a lock may await its release, although none is held.
 	firstLeasesEnd time.Duration
@@ -153,7 +154,7 @@ type Chooser struct {
 
 func newChooser(names []string, timers *Timers, onChange func()) *Chooser {
 	return &Chooser{
-		needs:     needs{span: Never, stalledSince: Never, immovable: map[int64]bool{}, secret: map[int64]bool{}},
+		needs:     needs{span: Never, stalledSince: Never, immovable: map[int64]bool{}},
 		names:     names,
 		timers:    timers,
 		onChange:  onChange,
@@ -350,7 +351,7 @@ func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
 	case link == c.active:
 	case len(c.needs.immovable) > 0 && hello.ID != c.needs.member:
 		return "the locks of this client cannot move until all voters are upgraded"
-	case len(c.needs.secret) > 0 && link.peer.IsOld:
+	case c.needs.secrets > 0 && link.peer.IsOld:
 		return "it cannot take over the locks of a later release; upgrade it"
 	case c.pin.cluster == "" && !c.isLastMember(link, hello) && (c.needs.span != Never || c.timers.Now < c.needs.firstLeasesEnd):
 		// An agent has granted a lock before it named its cluster.

@@ -13,7 +13,7 @@ func (c *Call) endsAtDrain() bool {
 // the application has stay renewed and usable.
 func (h *Holder) Drain() {
 	h.IsDraining = true
-	for _, call := range h.Calls.inOrder() {
+	for _, call := range h.Calls.open.inOrder() {
 		if call.endsAtDrain() {
 			h.Calls.Finish(call, draining())
 		}

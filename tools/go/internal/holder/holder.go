@@ -45,7 +45,7 @@ func New(config Config) *Holder {
 	h := &Holder{timeout: config.Timeout, who: wire.Who{Secret: config.Secret}, postponed: map[*Lease]bool{}}
 	h.restoring = map[int64]int{}
 	h.Chooser = newChooser(config.Agents, &h.Timers, h.onLinkChanged)
-	h.Calls = Calls{timers: &h.Timers, chooser: h.Chooser, open: map[*Call]struct{}{}}
+	h.Calls = Calls{timers: &h.Timers, chooser: h.Chooser}
 	h.Leases = Leases{
 		timers: &h.Timers, chooser: h.Chooser, who: &h.who, slack: config.Slack, byToken: map[int64]*Lease{},
 		unbound:  map[*Lease]bool{},
@@ -65,7 +65,7 @@ func ignore(*wire.Reply) {}
 
 // IsIdle reports that it holds nothing, and has nothing to ask or to clean up.
 func (h *Holder) IsIdle() bool {
-	return len(h.Calls.open) == 0 && len(h.Leases.byToken) == 0 && len(h.postponed) == 0
+	return h.Calls.Count() == 0 && len(h.Leases.byToken) == 0 && len(h.postponed) == 0
 }
 
 // Flush returns when it must be called again.
@@ -143,7 +143,7 @@ func (h *Holder) Renew(lease *Lease, ttl time.Duration, onDone Handler) *Call {
 			lease.margin = Min(lease.margin, ttl/10)
 		}
 		if call.isDecidedBy(reply) {
-			h.Leases.onResult(lease, call.sentAt, &reply.Item, true)
+			h.Leases.onResult(lease, call.sentAt, &reply.Result, true)
 		}
 		onDone(reply)
 	}
@@ -255,13 +255,17 @@ func (h *Holder) pin(lease *Lease, link *Link) {
 		needs.member, needs.immovable[lease.Name.Token] = link.hello.ID, true
 	}
 	if lease.Who.Secret != "" {
-		needs.secret[lease.Name.Token] = true
+		lease.needsSecrets = true
+		needs.secrets++
 	}
 }
 
 func (h *Holder) unpin(lease *Lease) {
 	delete(h.Chooser.needs.immovable, lease.Name.Token)
-	delete(h.Chooser.needs.secret, lease.Name.Token)
+	if lease.needsSecrets {
+		lease.needsSecrets = false
+		h.Chooser.needs.secrets--
+	}
 }
 
 func (h *Holder) drawNumber() int64 {

@@ -74,6 +74,7 @@ type Lease struct {
 	heldUntil    time.Duration // the end of its minimum hold
 	renewUntil   time.Duration // the end of its maximum hold, beyond which no automatic renewal reaches
 	isHere       bool          // the present agent has it
+	needsSecrets bool          // the chooser counts it in needs.secrets
 	isAsking     bool
 	askAt        time.Duration
 	renewAt      time.Duration
@@ -148,7 +149,7 @@ func (s *Leases) inOrder(isWanted func(*Lease) bool) []*Lease {
 	return leases
 }
 
-func (s *Leases) add(lease *Lease, sentAt time.Duration, grant *wire.Item) {
+func (s *Leases) add(lease *Lease, sentAt time.Duration, grant *wire.Result) {
 	s.byToken[lease.Name.Token] = lease
 	terms := lease.Terms
 	lease.leaseEnd, lease.renewUntil = sentAt+terms.TTL, terms.holdEnd(s.timers.Now)
@@ -215,7 +216,7 @@ func (s *Leases) takeOrder(lease *Lease, order *wire.MustRelease) bool {
 }
 
 // onResult takes in the answer to a renewal or a check, or a notice.
-func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Item, isRenewal bool) {
+func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Result, isRenewal bool) {
 	if s.unbound[lease] && (result.MustRelease != nil || result.Outcome == "not-held" || result.Outcome == "ok" && isRenewal) {
 		if s.unbound[lease] = false; result.MustRelease != nil || result.Outcome != "ok" {
 			delete(s.unbound, lease)
@@ -395,7 +396,7 @@ func (s *Leases) beginBatch(link *Link, first *Lease) *batch {
 				needs.stalledSince = Never
 			}
 			lease.isAsking = false
-			s.onResult(lease, sentAt, &results[i], b.body.Locks[i].TTL != "")
+			s.onResult(lease, sentAt, &results[i].Result, b.body.Locks[i].TTL != "")
 			s.shared.onRenewedAlone(lease, sentAt)
 		}
 	})
@@ -408,7 +409,7 @@ func (s *Leases) onNotices(reply *wire.Reply) {
 	}
 	for i := range reply.Notices {
 		if lease := s.byToken[reply.Notices[i].Token]; lease != nil {
-			s.onResult(lease, 0, &reply.Notices[i], false)
+			s.onResult(lease, 0, &reply.Notices[i].Result, false)
 			s.shared.detach(lease)
 			s.renewAtOnce(lease)
 		}

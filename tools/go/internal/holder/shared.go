@@ -57,7 +57,7 @@ type sharedLeases struct {
 }
 
 func findScope(link *Link, key string) (string, bool) {
-	for _, scope := range wire.List(link.hello.Scopes) {
+	for _, scope := range link.hello.Scopes {
 		if strings.HasPrefix(key, scope) {
 			return scope, true
 		}
@@ -321,7 +321,7 @@ func (s *sharedLeases) onReply(shared *sharedLease, sentAt time.Duration, isPart
 		}
 	}
 	// First, because the anchor's new validity does not hold for them.
-	for _, missing := range wire.List(reply.Missing) {
+	for _, missing := range reply.Missing {
 		changes.remove(missing.Token)
 		if lease := leases.byToken[missing.Token]; lease != nil && lease.shared == shared {
 			s.detach(lease)
@@ -342,7 +342,7 @@ func (s *sharedLeases) onReply(shared *sharedLease, sentAt time.Duration, isPart
 		}
 	default:
 		anchor.leaseEnd = sentAt + shared.ttl
-		leases.onResult(anchor, sentAt, &reply.Item, true)
+		leases.onResult(anchor, sentAt, &reply.Result, true)
 		shared.halfAt = (sentAt + anchor.validUntil) / 2
 		// An earlier promise that ends later does not hold for a lock that was attached since.
 		isLatest := leases.promiseEnd(anchor, sentAt, time.Duration(reply.ValidMs)*time.Millisecond) == anchor.validUntil

@@ -19,7 +19,9 @@ func Decode(line []byte) (Response, error) {
 	if response.Body == nil {
 		return response, errors.New("it has no body")
 	}
-	response.Body.Status = response.Status
+	if response.Body.Status = response.Status; response.Body.Details == nil {
+		response.Body.Details = Success.Details
+	}
 	return response, nil
 }
 
@@ -32,14 +34,19 @@ func decodeSuccess(line []byte) (Response, bool) {
 	response := Response{ID: s.number(), Status: http.StatusOK, Body: Success}
 	s.require(`,"status":200,"body":{"outcome":"ok"`)
 	if s.take(`,"key":`) {
-		response.Body = OK()
+		response.Body = copyOfSuccess()
 		s.grant(response.Body)
 	} else if s.take(`,"locks":[`) {
-		response.Body = OK()
+		response.Body = copyOfSuccess()
 		response.Body.Locks = s.renewals()
 	}
 	s.require("}}")
 	return response, s.ok && len(s.rest) == 0
+}
+
+func copyOfSuccess() *Reply {
+	reply := *Success
+	return &reply
 }
 
 // scanner takes tokens from the start of a line. Its results count only while ok.
@@ -50,7 +57,7 @@ type scanner struct {
 
 func (s *scanner) grant(reply *Reply) {
 	reply.Key = s.text()
-	s.validity(&reply.Item)
+	s.validity(&reply.Result)
 	s.require(`,"portable":true`)
 	reply.Portable, reply.OrdersWrites = true, s.take(`,"orders_writes":true`)
 	if s.take(`,"values":[`) {
@@ -64,15 +71,15 @@ func (s *scanner) renewals() []Item {
 	items := make([]Item, 0, bytes.Count(s.rest, []byte(start)))
 	for more := true; more && s.ok; more = s.take(",") {
 		s.require(start)
-		items = append(items, Item{Outcome: "ok"})
-		s.validity(&items[len(items)-1])
+		items = append(items, Item{Result: Success.Result})
+		s.validity(&items[len(items)-1].Result)
 		s.require("}")
 	}
 	s.require("]")
 	return items
 }
 
-func (s *scanner) validity(item *Item) {
+func (s *scanner) validity(item *Result) {
 	if s.take(`,"token":"`) {
 		item.Token = s.number()
 		s.require(`"`)

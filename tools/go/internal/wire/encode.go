@@ -14,17 +14,19 @@ func AppendLine(buffer []byte, request Request) []byte {
 	e.number("id", request.ID)
 	e.text("route", request.Route)
 	e.open("body", '{')
-	e.body(request.Body)
+	e.body(request.Body, request.IsFirstCaller)
 	return append(e.buffer, "}}\n"...)
 }
 
 // encoder appends the fields of an object, and omits those that are empty.
 type encoder struct{ buffer []byte }
 
-func (e *encoder) body(b *Body) {
+func (e *encoder) body(b *Body, isFirstCaller bool) {
 	e.claim(&b.Claim)
 	e.text("secret", b.Secret)
-	e.text("first_caller", b.FirstCaller)
+	if !isFirstCaller {
+		e.text("first_caller", b.FirstCaller)
+	}
 	if b.Changes != nil {
 		e.texts("attach", b.Attach)
 		e.texts("detach", b.Detach)

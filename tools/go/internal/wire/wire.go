@@ -147,6 +147,9 @@ type Request struct {
 	ID    int64  `json:"id"`
 	Route string `json:"route"`
 	Body  *Body  `json:"body"`
+	// IsFirstCaller says that the connection's caller is Body.FirstCaller. The
+	// agent assumes that, so the line omits the field.
+	IsFirstCaller bool `json:"-"`
 }
 
 // MustRelease tells a holder to stop.
@@ -156,27 +159,32 @@ type MustRelease struct {
 	TextBase64 []byte `json:"text_base64"`
 }
 
+// Result is the outcome of a request, or of one lease in a batch.
+type Result struct {
+	Name
+	Outcome     string       `json:"outcome"`
+	Text        string       `json:"text"`
+	ValidMs     int64        `json:"valid_ms"`
+	MustRelease *MustRelease `json:"must_release"`
+}
+
 // Item has the fields of a lease's result, a lock, a waiter, an event and a member.
 type Item struct {
-	Name
+	Result
 	Demand
-	Outcome       string       `json:"outcome"`
-	Text          string       `json:"text"`
-	ValidMs       int64        `json:"valid_ms"`
-	MustRelease   *MustRelease `json:"must_release"`
-	Owner         string       `json:"owner"`
-	OwnerBase64   []byte       `json:"owner_base64"`
-	Value         string       `json:"value"`
-	ValueBase64   []byte       `json:"value_base64"`
-	Reason        string       `json:"reason"`
-	ReasonBase64  []byte       `json:"reason_base64"`
-	Revoked       string       `json:"revoked"`
-	RevokedBase64 []byte       `json:"revoked_base64"`
-	RemainingMs   int64        `json:"lease_remaining_ms"`
-	Event         string       `json:"event"`
-	Address       string       `json:"address"`
-	State         string       `json:"state"`
-	Role          string       `json:"role"`
+	Owner         string `json:"owner"`
+	OwnerBase64   []byte `json:"owner_base64"`
+	Value         string `json:"value"`
+	ValueBase64   []byte `json:"value_base64"`
+	Reason        string `json:"reason"`
+	ReasonBase64  []byte `json:"reason_base64"`
+	Revoked       string `json:"revoked"`
+	RevokedBase64 []byte `json:"revoked_base64"`
+	RemainingMs   int64  `json:"lease_remaining_ms"`
+	Event         string `json:"event"`
+	Address       string `json:"address"`
+	State         string `json:"state"`
+	Role          string `json:"role"`
 
 	// The name of a member, of which an item has one.
 	MemberName string `json:"name"`
@@ -203,15 +211,23 @@ func (o *Obstacle) UnmarshalJSON(data []byte) error {
 // Reply has the fields of all responses. With Status 0 it says why there is none.
 type Reply struct {
 	Status int `json:"-"`
-	Item
+	Result
 	Effect       string   `json:"effect"`
 	Obstacle     Obstacle `json:"holder"`
 	Portable     bool     `json:"portable"`
 	OrdersWrites bool     `json:"orders_writes"`
 	Values       []string `json:"values"`
-	ValuesBase64 [][]byte `json:"values_base64"`
 	Locks        []Item   `json:"locks"`
-	Missing      *[]Item  `json:"missing"` // pointers keep the common replies small
+	*Details              // never nil
+}
+
+// Details has the fields that the usual grant lacks. All such grants share one
+// empty Details, which keeps them small.
+type Details struct {
+	ValuesBase64 [][]byte `json:"values_base64"`
+	Value        string   `json:"value"`
+	ValueBase64  []byte   `json:"value_base64"`
+	Missing      []Item   `json:"missing"`
 	Notices      []Item   `json:"notices"`
 	Waiters      []Item   `json:"waiters"`
 	Events       []Item   `json:"events"`
@@ -220,15 +236,19 @@ type Reply struct {
 	Missed       bool     `json:"missed"`
 	Cursor       string   `json:"cursor"`
 
-	ID          string    `json:"id"`
-	Cluster     string    `json:"cluster"`
-	ClusterName string    `json:"cluster_name"`
-	Ready       bool      `json:"ready"`
-	Caller      string    `json:"caller"`
-	Scopes      *[]string `json:"scopes"`
+	MemberName  string   `json:"name"`
+	ID          string   `json:"id"`
+	Cluster     string   `json:"cluster"`
+	ClusterName string   `json:"cluster_name"`
+	Ready       bool     `json:"ready"`
+	Caller      string   `json:"caller"`
+	Scopes      []string `json:"scopes"`
 }
 
-// List returns the items of a list that a Reply may lack.
+// NewReply returns a reply with only a status, to which the caller adds fields.
+func NewReply(status int) *Reply { return &Reply{Status: status, Details: new(Details)} }
+
+// List returns the items of an optional list.
 func List[T any](items *[]T) []T {
 	if items == nil {
 		return nil
@@ -247,16 +267,18 @@ type Response struct {
 var Success = OK()
 
 // OK returns a new success, to which the caller adds fields.
-func OK() *Reply { return &Reply{Status: http.StatusOK, Item: Item{Outcome: "ok"}} }
+func OK() *Reply {
+	return &Reply{Status: http.StatusOK, Result: Result{Outcome: "ok"}, Details: new(Details)}
+}
 
 // Failure returns a reply that no agent has sent, or else with a status a refusal.
 func Failure(status int, outcome, text string) *Reply {
-	return &Reply{Status: status, Effect: "refused", Item: Item{Outcome: outcome, Text: text}}
+	return &Reply{Status: status, Effect: "refused", Result: Result{Outcome: outcome, Text: text}, Details: Success.Details}
 }
 
 // Unknown returns a failure after which the request may have taken effect.
 func Unknown(text string) *Reply {
-	return &Reply{Effect: "unknown", Item: Item{Outcome: "unavailable", Text: text}}
+	return &Reply{Effect: "unknown", Result: Result{Outcome: "unavailable", Text: text}, Details: Success.Details}
 }
 
 // IsOK reports success.
