@@ -101,7 +101,8 @@ func (c *Coordinator) Acquire(ctx context.Context, key string, ttl time.Duration
 }
 
 func (o *Options) claim(key, owner string) wire.Claim {
-	claim := wire.Claim{Name: wire.NameOf(key, 0), Demand: wire.Demand{Mode: string(o.Mode), Permits: o.Permits, Takes: o.Takes}}
+	claim := wire.Claim{Name: wire.NameOf(key, 0)}
+	claim.Demand = wire.Demand{Mode: string(o.Mode), Permits: o.Permits, Takes: o.Takes}
 	if o.Owner != "" {
 		owner = o.Owner
 	}

@@ -124,7 +124,7 @@ func (c *Coordinator) get(ctx context.Context, key string, isEndless bool) (*Loc
 // A long list is read in pages, and is then not a snapshot.
 func (c *Coordinator) List(ctx context.Context, prefix string) ([]LockInfo, error) {
 	var locks []LockInfo
-	for body := (wire.Body{Prefix: wire.Bytes(prefix)}); ; {
+	for body := (wire.Body{Extras: &wire.Extras{Prefix: wire.Bytes(prefix)}}); ; {
 		page, err := c.read(ctx, "locks", body)
 		if err != nil {
 			return nil, err.of("list", prefix)
@@ -133,7 +133,7 @@ func (c *Coordinator) List(ctx context.Context, prefix string) ([]LockInfo, erro
 			return locks, nil
 		}
 		last := &page.Locks[len(page.Locks)-1]
-		body.After, body.AfterToken = []byte(last.ExactKey()), last.Token
+		body.Extras = &wire.Extras{Prefix: body.Prefix, After: []byte(last.ExactKey()), AfterToken: last.Token}
 	}
 }
 
@@ -163,7 +163,7 @@ func (c *Coordinator) Revoke(ctx context.Context, key string, token Token, reaso
 	err := c.awaitReady(ctx)
 	if err == nil {
 		body := wire.BodyOf(wire.NameOf(key, int64(token)), wire.Who{})
-		body.Reason = []byte(reason)
+		body.Extras = &wire.Extras{Reason: []byte(reason)}
 		_, err = c.ask(ctx, "revoke", body, false)
 	}
 	return err.of("revoke", key)
@@ -182,40 +182,47 @@ type WatchOptions struct {
 type Watcher struct {
 	coordinator *Coordinator
 	key         string
-	body        wire.Body
+	isPrefix    bool
+	cursor      string
 	events      []Event
 }
 
 // Watch returns a Watcher of key. options may be nil.
 func (c *Coordinator) Watch(ctx context.Context, key string, options *WatchOptions) (*Watcher, error) {
 	w := &Watcher{coordinator: c, key: key}
-	if options != nil && options.Prefix {
-		w.body.Prefix = wire.Bytes(key)
-	} else {
-		w.body.Name = wire.NameOf(key, 0)
+	if options != nil {
+		w.isPrefix, w.cursor = options.Prefix, options.Cursor
 	}
-	if options != nil && options.Cursor != "" {
-		w.body.Cursor = options.Cursor
+	if w.cursor != "" {
 		return w, nil
 	}
-	reply, err := c.read(ctx, "events", w.body)
+	reply, err := c.read(ctx, "events", w.request(""))
 	if err != nil {
 		return nil, err.of("watch", key)
 	}
-	w.body.Cursor = reply.Cursor
+	w.cursor = reply.Cursor
 	return w, nil
+}
+
+func (w *Watcher) request(wait string) wire.Body {
+	body := wire.Body{Wait: wait, Extras: &wire.Extras{Cursor: w.cursor}}
+	if w.isPrefix {
+		body.Prefix = wire.Bytes(w.key)
+	} else {
+		body.Name = wire.NameOf(w.key, 0)
+	}
+	return body
 }
 
 // Next waits for the next event, through outages of any length, until ctx ends.
 // A watch past the client's share fails with ErrBusy after Config.Timeout.
 func (w *Watcher) Next(ctx context.Context) (Event, error) {
-	w.body.Wait = watchPoll
 	for len(w.events) == 0 {
-		reply, err := w.coordinator.ask(ctx, "events", w.body, true)
+		reply, err := w.coordinator.ask(ctx, "events", w.request(watchPoll), true)
 		if err != nil {
 			return Event{}, err.of("watch", w.key)
 		}
-		if w.body.Cursor = reply.Cursor; reply.Missed {
+		if w.cursor = reply.Cursor; reply.Missed {
 			return Event{Kind: "missed", Key: w.key}, nil
 		}
 		for i := range reply.Events {

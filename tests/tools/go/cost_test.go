@@ -44,7 +44,7 @@ func TestDecodeAgreesWithEncodingJSON(t *testing.T) {
 
 // The garbage collector takes the largest part of a busy client's time. Parallel tests wait meanwhile.
 func TestAPairStaysWithinItsBudget(t *testing.T) {
-	const pairs, allocationsMax, bytesMax = 1000, 42, 3400
+	const pairs, allocationsMax, bytesMax = 1000, 42, 2800
 	client := coordinator(t, nil, startCluster(t, 1).agents[0].socket)
 	must(t, client.Connect())
 	var before, after runtime.MemStats
@@ -59,5 +59,26 @@ func TestAPairStaysWithinItsBudget(t *testing.T) {
 	t.Logf("a pair takes %d allocations and %d bytes", allocations, bytes)
 	if allocations > allocationsMax || bytes > bytesMax {
 		t.Errorf("the budget is %d allocations and %d bytes", allocationsMax, bytesMax)
+	}
+}
+
+// BenchmarkLines shows why the package does not leave its usual lines to encoding/json:
+//
+//	tests/tools/go/go_test.sh -run '^$' -bench Lines
+func BenchmarkLines(b *testing.B) {
+	request := wire.Request{ID: 17, Route: "release", Body: &wire.Body{Name: wire.NameOf("job", 1<<60), Who: wire.Who{Secret: "0123456789abcdef0123456789abcdef"}}}
+	grant := []byte(`{"id":2,"status":200,"body":{"outcome":"ok","key":"job","token":"1152921504606846976","valid_ms":9990,"portable":true,"values":[""]}}`)
+	var buffer []byte
+	for name, step := range map[string]func(){
+		"write/own":           func() { buffer = wire.AppendLine(buffer[:0], request) },
+		"write/encoding-json": func() { buffer, _ = json.Marshal(request) },
+		"read/own":            func() { _, _ = wire.Decode(grant) },
+		"read/encoding-json":  func() { _ = json.Unmarshal(grant, new(wire.Response)) },
+	} {
+		b.Run(name, func(b *testing.B) {
+			for i := 0; i < b.N; i++ {
+				step()
+			}
+		})
 	}
 }

@@ -16,11 +16,11 @@ func askDouble(route string, bodies ...wire.Body) (replies []*wire.Reply) {
 	return replies
 }
 
-var plainAcquire = wire.Body{Claim: wire.Claim{Name: wire.NameOf("job", 0)}, TTL: "1s", IdempotencyKey: "1"}
+var plainAcquire = wire.Body{Name: wire.NameOf("job", 0), TTL: "1s", IdempotencyKey: "1"}
 
 func TestTheDoubleRefusesRoutesAndFieldsThatItDoesNotKnow(t *testing.T) {
 	outer, inner := plainAcquire, plainAcquire
-	outer.Number, inner.Also = 1, []wire.Key{{Name: wire.NameOf("other", 7)}}
+	outer.Extras, inner.Options = &wire.Extras{Number: 1}, &wire.Options{Also: []wire.Key{{Name: wire.NameOf("other", 7)}}}
 	expect(t, askDouble("renew-shared", wire.Body{})[0].Outcome, "invalid")
 	expect(t, askDouble("acquire", outer)[0].Outcome, "invalid")
 	expect(t, askDouble("acquire", inner)[0].Outcome, "invalid")

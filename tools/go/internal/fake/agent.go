@@ -31,7 +31,7 @@ func (a *Agent) Send(requests []wire.Request) {
 	for _, request := range requests {
 		id := request.ID
 		respond := func(reply *wire.Reply) { a.deliver(id, reply) }
-		if reply := a.serve(request.Route, request.Body, respond); reply != nil {
+		if reply := a.serve(request.Route, request.Body.Complete(), respond); reply != nil {
 			respond(reply)
 		}
 	}
@@ -66,8 +66,8 @@ func (a *Agent) serve(route string, body *wire.Body, respond holder.Handler) *wi
 	case "withdraw":
 	case "renew-many":
 		for _, each := range body.Locks {
-			renewal := wire.Body{Claim: wire.Claim{Name: each.Name}, Who: body.Who, TTL: each.TTL}
-			reply.Locks = append(reply.Locks, wire.Item{Result: a.serveHolder("renew", &renewal).Result})
+			renewal := wire.Body{Name: each.Name, Who: body.Who, TTL: each.TTL}
+			reply.Locks = append(reply.Locks, wire.Item{Result: a.serveHolder("renew", renewal.Complete()).Result})
 		}
 	case "notices":
 		a.listener = respond

@@ -75,7 +75,7 @@ func (a *Acquisition) acquire(moved *wire.Reply) {
 		return
 	}
 	call := &Call{
-		Route: "acquire", Body: wire.Body{Claim: a.Claim}, AnswerBy: a.answerBy, OnDone: a.onAnswer,
+		Route: "acquire", Body: wire.Body{Name: a.Claim.Name, Options: &a.Claim.Options}, AnswerBy: a.answerBy, OnDone: a.onAnswer,
 		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: decisiveForAcquire, acquire: a,
 	}
 	call.onLate = func(link *Link, reply *wire.Reply) {
@@ -139,9 +139,9 @@ func (a *Acquisition) cancel() {
 	if !a.call.wasSent {
 		return
 	}
-	identity := wire.Claim{Name: a.Claim.Name, Demand: a.Claim.Demand, Also: a.Claim.Also}
+	identity := &wire.Options{Demand: a.Claim.Demand, Also: a.Claim.Also}
 	a.holder.Calls.begin(&Call{
-		Route: "cancel", Body: wire.Body{Claim: identity, Who: a.who, IdempotencyKey: a.idempotencyKey},
+		Route: "cancel", Body: wire.Body{Name: a.Claim.Name, Options: identity, Who: a.who, IdempotencyKey: a.idempotencyKey},
 		AnswerBy: a.holder.Timers.Now + validityMax, OnDone: a.redemption.waitFor(), isCleanUp: true,
 		Prepare: func(link *Link, body *wire.Body) bool { return !link.peer.IsOld || body.Secret == "" },
 	})

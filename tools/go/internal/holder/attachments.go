@@ -43,7 +43,7 @@ func (a *attachments) isPartial() bool { return len(a.detach) > detachMax }
 // send completes the next renewal.
 func (a *attachments) send(body *wire.Body) {
 	a.number++
-	body.Number, body.Changes = a.number, &wire.Changes{IsPartial: a.isPartial()}
+	body.Extras, body.Changes = &wire.Extras{Number: a.number}, &wire.Changes{IsPartial: a.isPartial()}
 	if a.detached, body.Detach = a.detach.list(detachMax); !body.IsPartial {
 		a.attached, body.Attach = a.attach.list(attachMax)
 	}

@@ -93,7 +93,7 @@ func (c *Calls) Finish(call *Call, reply *wire.Reply) {
 	c.timers.Stop(&call.deadline)
 	c.timers.Stop(&call.pause)
 	if call.Route == "events" && call.link != nil {
-		call.link.ask("withdraw", &wire.Body{ID: call.sentAs}, func(*wire.Reply) {})
+		call.link.ask("withdraw", &wire.Body{Extras: &wire.Extras{ID: call.sentAs}}, func(*wire.Reply) {})
 	}
 	call.isInDoubt = call.isInDoubt || call.HasEffect && call.link != nil
 	call.number, call.link = 0, nil

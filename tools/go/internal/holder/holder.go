@@ -165,7 +165,7 @@ func (h *Holder) Write(lease *Lease, key, value string, stays bool, onDone Handl
 			}
 		},
 	}
-	call.Body.Value, call.Body.Stays = wire.Bytes(value), stays
+	call.Body.Extras = &wire.Extras{Value: wire.Bytes(value), Stays: stays}
 	if !call.IsOnce {
 		call.Body.Number = h.drawNumber()
 	}
@@ -213,7 +213,10 @@ func (h *Holder) giveBack(lease *Lease, heir, otherSecret string, onDone Handler
 		Route: "release", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: now + h.timeout,
 		HasEffect: true, isCleanUp: true, decisive: decisiveForLease,
 	}
-	call.Body.Heir, call.Body.IsLost = []byte(heir), lease.IsGone && lease.isConfirmed
+	call.Body.IsLost = lease.IsGone && lease.isConfirmed
+	if heir != "" {
+		call.Body.Extras = &wire.Extras{Heir: []byte(heir)}
+	}
 	answer := func(reply *wire.Reply) {
 		h.Timers.Stop(&lease.timer)
 		if once := onDone; once != nil {

@@ -379,7 +379,7 @@ func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
 
 // beginBatch puts a request into the outbox, to which the rest of the turn adds.
 func (s *Leases) beginBatch(link *Link, first *Lease) *batch {
-	b := &batch{body: wire.Body{Who: first.Who, Binds: first.bindsTo(link)}}
+	b := &batch{body: wire.Body{Who: first.Who, Binds: first.bindsTo(link), Extras: new(wire.Extras)}}
 	sentAt, needs := s.timers.Now, &s.chooser.needs
 	needs.stalledSince = Min(needs.stalledSince, sentAt)
 	link.ask("renew-many", &b.body, func(reply *wire.Reply) {

@@ -33,7 +33,7 @@ func move(lease *Lease, newSecret string, answerBy time.Duration, onDone Handler
 		Route: "renew", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: answerBy,
 		HasEffect: newSecret != "", decisive: decisiveForLease,
 	}
-	call.Body.NewSecret = newSecret
+	call.Body.Extras = &wire.Extras{NewSecret: newSecret}
 	call.OnDone = func(reply *wire.Reply) {
 		if reply.IsOK() && newSecret != "" {
 			lease.Who.Secret = newSecret

@@ -22,7 +22,10 @@ func AppendLine(buffer []byte, request Request) []byte {
 type encoder struct{ buffer []byte }
 
 func (e *encoder) body(b *Body, isFirstCaller bool) {
-	e.claim(&b.Claim)
+	e.name(&b.Name)
+	if b.Options != nil {
+		e.options(b.Options)
+	}
 	e.text("secret", b.Secret)
 	if !isFirstCaller {
 		e.text("first_caller", b.FirstCaller)
@@ -36,12 +39,18 @@ func (e *encoder) body(b *Body, isFirstCaller bool) {
 	e.text("wait", b.Wait)
 	e.text("idempotency_key", b.IdempotencyKey)
 	e.flag("release_on_disconnect", b.Binds)
+	e.flag("lost", b.IsLost)
+	if b.Extras != nil {
+		e.extras(b.Extras)
+	}
+}
+
+func (e *encoder) extras(b *Extras) {
 	e.objects("locks", len(b.Locks), func(i int) {
 		e.name(&b.Locks[i].Name)
 		e.text("ttl", b.Locks[i].TTL)
 	})
 	e.bytes("heir_base64", b.Heir)
-	e.flag("lost", b.IsLost)
 	e.optionalBytes("value_base64", b.Value)
 	e.flag("stays", b.Stays)
 	e.number("number", b.Number)
@@ -54,8 +63,7 @@ func (e *encoder) body(b *Body, isFirstCaller bool) {
 	e.number("id", b.ID)
 }
 
-func (e *encoder) claim(c *Claim) {
-	e.name(&c.Name)
+func (e *encoder) options(c *Options) {
 	e.demand(&c.Demand)
 	e.objects("also", len(c.Also), func(i int) {
 		e.name(&c.Also[i].Name)

@@ -88,6 +88,11 @@ type Who struct {
 // Claim has the fields that all copies of an acquire share.
 type Claim struct {
 	Name
+	Options
+}
+
+// Options is the part of a claim that only an acquire and its cancellation send.
+type Options struct {
 	Demand
 	Also        []Key    `json:"also,omitempty"`
 	Owner       string   `json:"owner,omitempty"`
@@ -110,31 +115,49 @@ type Changes struct {
 }
 
 // Body has the fields of all requests. A new one also needs a line in encode.go.
+// Every call contains a Body, so the parts that most requests lack may be nil.
 type Body struct {
-	Claim
+	Name
+	*Options
 	Who
 	*Changes
-	TTL            string    `json:"ttl,omitempty"`
-	Wait           string    `json:"wait,omitempty"`
-	IdempotencyKey string    `json:"idempotency_key,omitempty"`
-	Binds          bool      `json:"release_on_disconnect,omitempty"`
-	Locks          []Renewal `json:"locks,omitempty"`
-	Heir           []byte    `json:"heir_base64,omitempty"`
-	IsLost         bool      `json:"lost,omitempty"`
-	Value          *[]byte   `json:"value_base64,omitempty"`
-	Stays          bool      `json:"stays,omitempty"`
-	Number         int64     `json:"number,omitempty"`
-	Reason         []byte    `json:"reason_base64,omitempty"`
-	Prefix         *[]byte   `json:"prefix_base64,omitempty"`
-	After          []byte    `json:"after_base64,omitempty"`
-	AfterToken     int64     `json:"after_token,string,omitempty"`
-	Cursor         string    `json:"cursor,omitempty"`
-	NewSecret      string    `json:"new_secret,omitempty"`
-	ID             int64     `json:"id,omitempty"` // of the request to withdraw
+	TTL            string `json:"ttl,omitempty"`
+	Wait           string `json:"wait,omitempty"`
+	IdempotencyKey string `json:"idempotency_key,omitempty"`
+	Binds          bool   `json:"release_on_disconnect,omitempty"`
+	IsLost         bool   `json:"lost,omitempty"`
+	*Extras
+}
+
+// Extras has the fields that neither an acquire nor a plain release sends.
+type Extras struct {
+	Locks      []Renewal `json:"locks,omitempty"`
+	Heir       []byte    `json:"heir_base64,omitempty"`
+	Value      *[]byte   `json:"value_base64,omitempty"`
+	Stays      bool      `json:"stays,omitempty"`
+	Number     int64     `json:"number,omitempty"`
+	Reason     []byte    `json:"reason_base64,omitempty"`
+	Prefix     *[]byte   `json:"prefix_base64,omitempty"`
+	After      []byte    `json:"after_base64,omitempty"`
+	AfterToken int64     `json:"after_token,string,omitempty"`
+	Cursor     string    `json:"cursor,omitempty"`
+	NewSecret  string    `json:"new_secret,omitempty"`
+	ID         int64     `json:"id,omitempty"` // of the request to withdraw
 }
 
 // BodyOf returns a body that names a lock.
-func BodyOf(name Name, who Who) Body { return Body{Claim: Claim{Name: name}, Who: who} }
+func BodyOf(name Name, who Who) Body { return Body{Name: name, Who: who} }
+
+// Complete returns a copy whose Options and Extras can be read.
+func (b Body) Complete() *Body {
+	if b.Options == nil {
+		b.Options = new(Options)
+	}
+	if b.Extras == nil {
+		b.Extras = new(Extras)
+	}
+	return &b
+}
 
 // Bytes is for a field that must be sent even if it is empty.
 func Bytes(text string) *[]byte {
