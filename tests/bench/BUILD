@@ -23,6 +23,8 @@ room(
         "//sim/run",
         "//sim/world",
         "//sim/world:describe",
+        "//tools/agent/json",
+        "//tools/base",
         "@com_google_benchmark//:benchmark_main",
     ],
 )
