@@ -1,5 +1,6 @@
 #include "tools/dev/benchmark/zookeeper_cluster.h"
 
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -16,13 +17,23 @@
 namespace cachalot::tools {
 namespace {
 
-constexpr char kJar[] = "/usr/share/java/zookeeper.jar";
+std::string JarFolder() {
+  const char* const folder = std::getenv("ZOOKEEPER_JARS");
+  return folder == nullptr ? "/usr/share/java" : folder;
+}
+
+// Jute comes first, because the server's manifest names the system's copy.
+std::string ClassPath() {
+  return absl::StrCat(JarFolder(), "/zookeeper-jute.jar:", JarFolder(),
+                      "/zookeeper.jar:/usr/share/java/slf4j-simple.jar");
+}
 
 }  // namespace
 
 absl::StatusOr<std::string> ZooKeeperCluster::Describe() {
-  const absl::StatusOr<std::string> version = AskVersion(
-      {"java", "-cp", kJar, "org.apache.zookeeper.version.VersionInfoMain"});
+  const absl::StatusOr<std::string> version =
+      AskVersion({"java", "-cp", ClassPath(),
+                  "org.apache.zookeeper.version.VersionInfoMain"});
   if (!version.ok()) return version.status();
   return "ZooKeeper " + *version;
 }
@@ -31,7 +42,7 @@ absl::StatusOr<ZooKeeperCluster> ZooKeeperCluster::Start(
     const std::string& folder) {
   constexpr size_t kMembers = 3;
   std::error_code error;
-  if (!std::filesystem::exists(kJar, error))
+  if (!std::filesystem::exists(JarFolder() + "/zookeeper.jar", error))
     return absl::NotFoundError(
         "no ZooKeeper; install the package libzookeeper-java");
   const absl::StatusOr<std::vector<int>> ports = FreePorts(3 * kMembers);
@@ -57,8 +68,7 @@ absl::StatusOr<ZooKeeperCluster> ZooKeeperCluster::Start(
         << "\ndataDir=" << home << "\n"
         << servers;
     absl::StatusOr<ChildProcess> member = ChildProcess::Start(
-        {"/usr/bin/env", "java", "-cp",
-         absl::StrCat(kJar, ":/usr/share/java/slf4j-simple.jar"),
+        {"/usr/bin/env", "java", "-cp", ClassPath(),
          absl::StrCat("-Dorg.slf4j.simpleLogger.logFile=", home, "/log"),
          "org.apache.zookeeper.server.quorum.QuorumPeerMain",
          home + "/zoo.cfg"});
