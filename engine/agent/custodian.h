@@ -17,10 +17,11 @@
 
 namespace cachalot {
 
-// A member's side of the contract with its clients (tools/docs/contract.md):
-// it turns their requests into requests to the node, promises them time, renews
-// their locks, and releases those of clients that are gone. The program that
-// embeds the member is the client kEmbedder.
+// A member's side of the contract with its clients
+// (tests/conformance/contract.md): it turns their requests into requests to the
+// node, tells them their validity, renews their locks, and releases those of
+// clients that are gone. The program that embeds the member is the client
+// kEmbedder.
 //
 // Like a Node, it does no I/O and reads no clock. This class only passes each
 // event to the part that has its rule; README.md lists the parts and the rules.

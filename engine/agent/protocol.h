@@ -1,8 +1,8 @@
 #ifndef ENGINE_AGENT_PROTOCOL_H_
 #define ENGINE_AGENT_PROTOCOL_H_
 
-// What a client and an agent say to each other. tools/docs/contract.md has the
-// rules, and io/local the encodings.
+// What a client and an agent say to each other. tests/conformance/contract.md
+// has the rules, and io/local the encodings.
 
 #include <cstddef>
 #include <cstdint>

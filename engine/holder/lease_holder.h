@@ -50,10 +50,11 @@ struct HolderOptions {
   SharingOptions sharing;
 };
 
-// The client's side of the contract with the agents (tools/docs/contract.md):
-// it answers each request of its application once, repeats what an agent has
-// left open, keeps its locks valid at any agent, and releases them only when
-// the application has stopped using them. README.md has its rules.
+// The client's side of the contract with the agents
+// (tests/conformance/contract.md): it answers each request of its application
+// once, repeats what an agent has left open, keeps its locks valid at any
+// agent, and releases them only when the application has stopped using them.
+// README.md has its rules.
 //
 // It does no I/O and reads no clock. After each batch of events, the driver
 // calls OnTime() and carries out output(). `now` must have been read before

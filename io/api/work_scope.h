@@ -11,7 +11,8 @@
 #include "io/api/held_lock.h"
 
 // For RunUnderLock() and RunCron(): what the end of a member waits for
-// (tools/docs/contract.md, rule 1.3). Applications do not need this header.
+// (tests/conformance/contract.md, rule 1.3). Applications do not need this
+// header.
 namespace cachalot {
 
 class Coordinator;

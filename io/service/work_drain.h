@@ -18,7 +18,8 @@ namespace cachalot {
 class WorkScope;
 
 // Delays the end of a member or client until the work that the library has
-// started under its locks has returned (tools/docs/contract.md, rule 1.3).
+// started under its locks has returned (tests/conformance/contract.md, rule
+// 1.3).
 class WorkDrain {
  public:
   // `is_stopped`: the driver has stopped first.

@@ -15,7 +15,7 @@
 namespace cachalot::sim {
 
 // Compares what applications were answered with the lock table (rule 2 of
-// tools/docs/contract.md). A refused write never takes effect, no write
+// tests/conformance/contract.md). A refused write never takes effect, no write
 // overtakes a later one, and no lock stays behind that its application does not
 // want.
 class TrueAnswers {

@@ -64,7 +64,8 @@ sh_test(
     args = ["tests/conformance/coverage_test.py"],
     data = [
         ":suite",
-        "//tools/docs:contract.md",
+        "README.md",
+        "contract.md",
     ],
 )
 

@@ -19,7 +19,7 @@ def mutants_of(text, suffix):
 class Coverage(unittest.TestCase):
     def test_each_rule_of_the_contract_is_checked(self):
         numbered = set()
-        for section in pathlib.Path("tools/docs/contract.md").read_text().split("\n## "):
+        for section in pathlib.Path("tests/conformance/contract.md").read_text().split("\n## "):
             numbered |= {f"{section[0]}.{n}" for n in re.findall(r"^(\d+)\. ", section[2:], re.M)}
         checked = {rule.name for rule in suite.RULES if re.fullmatch(r"\d\.\d+", rule.name)}
         self.assertEqual(checked, numbered)

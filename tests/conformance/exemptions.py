@@ -9,7 +9,7 @@ import re
 
 CPP, COMMANDS, PYTHON, GO, NODE, JAVA = "C++", "commands", "Python", "Go", "Node.js", "Java"
 CLIENTS = CPP, COMMANDS, PYTHON, GO, NODE, JAVA
-CONTRACT, MANUAL = "tools/docs/contract.md", "tools/docs/clients.md"
+CONTRACT, MANUAL = "tests/conformance/contract.md", "tools/docs/clients.md"
 
 # `feature` is what a rule or a judge asks for, and `clients` do without it. `sentence` permits
 # that, and stands in `page`. It may be the label of a row, which says "yes" for the other clients.
@@ -49,7 +49,7 @@ EXEMPTIONS = [Exemption(*each) for each in [
      "In C++ and the commands, it describes only the agent in use."),
     ("patient-close", {PYTHON}, CONTRACT,
      "In Python, so does `close()` for a lock outside a `with` block."),
-    ("quarterly", {COMMANDS}, CONTRACT, "A [job](jobs.md) renews twice a second"),
+    ("quarterly", {COMMANDS}, CONTRACT, "renews twice a second"),
     ("backlog", {CPP, COMMANDS}, CONTRACT, "C++ and the commands leave that to the agent"),
     ("key-limit", {CPP, COMMANDS}, CONTRACT,
      "The limit of 16 KiB does not apply to the binary protocol of C++ and the commands."),

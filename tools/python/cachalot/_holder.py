@@ -1,4 +1,4 @@
-"""The client's side of tools/docs/contract.md. It does no I/O and reads no clock.
+"""The client's side of tests/conformance/contract.md. It does no I/O and reads no clock.
 
 After each batch of events the driver calls flush(). It then opens and closes connections to match
 `chooser.links`, and sends their outboxes.

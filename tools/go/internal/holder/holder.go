@@ -1,4 +1,4 @@
-// Package holder is the client's side of tools/docs/contract.md. It does no I/O,
+// Package holder is the client's side of tests/conformance/contract.md. It does no I/O,
 // reads no clock, and is not safe for concurrent use.
 //
 // After each batch of events the driver calls Flush. It then opens and closes

@@ -13,7 +13,7 @@ import { Adoption, type Adoptions, detach } from "./tickets.js";
 import type { Timers } from "./timers.js";
 
 /**
- * The client's side of tools/docs/contract.md. It does no I/O and reads no clock.
+ * The client's side of tests/conformance/contract.md. It does no I/O and reads no clock.
  *
  * After each batch of inputs the driver calls `flush`. It then opens and closes connections to
  * match `chooser.links`, and sends their outboxes.
