@@ -107,6 +107,15 @@ bool Lock::CanKeepTurn(const Waiter& waiter) const {
   return true;
 }
 
+// Each half of the queue is in the order of arrival.
+const Waiter& Lock::LongestWaiter() const {
+  const Waiter& first = queue.begin()->second;
+  const auto other = queue.lower_bound(kFirstOfOthers);
+  const bool is_overtaken =
+      other != queue.end() && other->second.claim.since < first.claim.since;
+  return is_overtaken ? other->second : first;
+}
+
 const Holder& Lock::FirstBeside(const Waiter& waiter) const {
   const auto is_in_the_way = [&waiter](const Holder* holder) {
     return holder != nullptr &&
@@ -141,6 +150,7 @@ Locks::Locks(const Locks& other)
       parts_(other.parts_),
       waiting_parts_(other.waiting_parts_),
       unserved_(other.unserved_),
+      contended_(other.contended_),
       keepers_(other.keepers_),
       attempts_(other.attempts_),
       portable_grants_(other.portable_grants_),
@@ -398,6 +408,7 @@ Ticket Locks::Enqueue(LockSlot slot, Waiter waiter) {
       keepers_[{token, waiter.claim.acquire}] = {slot, ticket};
     }
   }
+  if (lock.queue.empty()) contended_.insert(slot);
   lock.queue.emplace_hint(lock.queue.end(), ticket, std::move(waiter));
   return ticket;
 }
@@ -409,6 +420,7 @@ Waiter Locks::Dequeue(LockSlot slot, Ticket ticket) {
   CHECK(place != queue.end()) << "no ticket " << ticket;
   Waiter waiter = std::move(place->second);
   queue.erase(place);
+  if (queue.empty()) contended_.erase(slot);
   bytes_ -= BytesOf(waiter);
   RemoveAttempt(slot, waiter.claim);
   if (waiter.claim.parts > 1) {
@@ -553,7 +565,7 @@ bool Locks::DestroyMore(size_t limit) {
 void Locks::CheckInvariants() const {
   struct {
     size_t bytes, values, value_bytes, delays, unserved, keepers, parts,
-        waiting_parts, attempts, portable_grants;
+        waiting_parts, attempts, portable_grants, contended;
   } found = {};
   const auto count = [&found](const Claim& claim) {
     if (claim.parts > 1) ++found.parts;
@@ -590,6 +602,8 @@ void Locks::CheckInvariants() const {
     if (!lock.value().bytes.empty()) ++found.values;
     if (lock.delay() != nullptr) ++found.delays;
     if (CanServe(slot)) ++found.unserved;
+    CHECK(lock.queue.empty() != contended_.contains(slot));
+    if (!lock.queue.empty()) ++found.contended;
   }
   CHECK(slots_.size() == by_key_.size());
   CHECK(locks_.used() == by_key_.size());
@@ -599,6 +613,7 @@ void Locks::CheckInvariants() const {
   CHECK(value_bytes_ == found.value_bytes);
   CHECK(delays_.size() == found.delays);
   CHECK(unserved_.size() == found.unserved);
+  CHECK(contended_.size() == found.contended);
   CHECK(keepers_.size() == found.keepers);
   CHECK(parts_.size() == found.parts);
   CHECK(waiting_parts_.size() == found.waiting_parts);

@@ -135,6 +135,8 @@ struct Lock {
   // Whether its caller has the lock, but need not pass the queue because it is
   // in the way of no waiter.
   bool CanKeepTurn(const Waiter& waiter) const;
+  // REQUIRES: somebody waits.
+  const Waiter& LongestWaiter() const;
   // The holder to show to a waiter: one that is in its way, or else the oldest,
   // but its own caller only if there is no other. REQUIRES: somebody holds it.
   const Holder& FirstBeside(const Waiter& waiter) const;
@@ -254,6 +256,10 @@ class Locks {
     return !locks_[slot].queue.empty() && IsFirstReady(slot);
   }
 
+  // The locks that have waiters. Slots differ from one replica to another, so
+  // no result may depend on this order.
+  const absl::btree_set<LockSlot>& contended() const { return contended_; }
+
   // Who waits and holds something meanwhile: by the token of that, and the
   // number of the Acquire. The place is that of its first key.
   using Keepers = absl::btree_map<std::pair<FencingToken, Sequence>, Place>;
@@ -345,6 +351,7 @@ class Locks {
   absl::btree_map<PartKey, Place> parts_;
   absl::btree_set<Place> waiting_parts_;
   absl::btree_set<std::string> unserved_;
+  absl::btree_set<LockSlot> contended_;
   Keepers keepers_;
   absl::btree_map<AttemptKey, Attempt> attempts_;  // never walked
   size_t portable_grants_ = 0;                     // each key counts

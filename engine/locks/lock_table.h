@@ -133,6 +133,9 @@ class LockTable {
   // One page of locks, ordered by key; sets `*more`.
   std::vector<LockInfo> List(const ListLocksRequest& request, ClusterTime time,
                              bool* more) const;
+  // The same in the request's order, as an answer with `locks`, `waiters` and
+  // `more`.
+  Answer ListInOrder(const ListLocksRequest& request, ClusterTime time) const;
   // Who has held the lock longest; nothing if nobody holds it.
   std::optional<LockInfo> Find(absl::string_view key, ClusterTime time) const;
   // One page of those who wait for a lock, the first to be served first; sets
@@ -420,8 +423,15 @@ class LockTable {
                                      size_t limit, ClusterTime time,
                                      bool* more) const;
 
+  // --- What is stuck: lock_table_ranked.cc ----------------------------------
+
+  Answer ListLongestWaits(absl::string_view prefix, size_t limit,
+                          ClusterTime time) const;
+  Answer ListLongestHolds(size_t limit, ClusterTime time) const;
+
   // --- What is shown: lock_table_views.cc -----------------------------------
 
+  WaiterInfo Describe(const Waiter& waiter, ClusterTime time) const;
   ClusterTime DeadlineOf(const Holder& holder) const {
     return holder.is_attached() ? sessions_[holder.claim.session].deadline
                                 : holder.deadline;

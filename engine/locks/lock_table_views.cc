@@ -23,14 +23,32 @@ absl::Duration AgeOf(const Claim& claim, ClusterTime time) {
   return std::max(time - claim.since, absl::ZeroDuration());
 }
 
+size_t PageSizeOf(const ListLocksRequest& request) {
+  return request.limit == 0
+             ? limits::kListLocksMax
+             : std::min<size_t>(request.limit, limits::kListLocksMax);
+}
+
 }  // namespace
+
+Answer LockTable::ListInOrder(const ListLocksRequest& request,
+                              ClusterTime time) const {
+  Answer answer = {.outcome = Outcome::kOk};
+  switch (request.order) {
+    case ListOrder::kLongestWait:
+      return ListLongestWaits(request.prefix, PageSizeOf(request), time);
+    case ListOrder::kLongestHold:
+      if (!request.prefix.empty()) return answer;
+      return ListLongestHolds(PageSizeOf(request), time);
+    case ListOrder::kByKey:
+      answer.locks = List(request, time, &answer.more);
+  }
+  return answer;
+}
 
 std::vector<LockInfo> LockTable::List(const ListLocksRequest& request,
                                       ClusterTime time, bool* more) const {
-  const size_t limit =
-      request.limit == 0
-          ? limits::kListLocksMax
-          : std::min<size_t>(request.limit, limits::kListLocksMax);
+  const size_t limit = PageSizeOf(request);
   if (!request.anchor.IsNone()) return ListAttached(request, limit, time, more);
   const Locks::ByKey& by_key = locks_.by_key();
   auto next = request.after < request.prefix
@@ -86,16 +104,20 @@ std::vector<WaiterInfo> LockTable::ListWaiters(
       *more = true;
       break;
     }
-    const Claim& claim = waiter.claim;
-    const Session& session = sessions_[claim.session];
-    page.push_back({.session = session.id,
-                    .name = session.name,
-                    .owner = claim.owner.ToString(),
-                    .demand = claim.demand,
-                    .client = claim.client.ToString(),
-                    .waited = AgeOf(claim, time)});
+    page.push_back(Describe(waiter, time));
   }
   return page;
+}
+
+WaiterInfo LockTable::Describe(const Waiter& waiter, ClusterTime time) const {
+  const Claim& claim = waiter.claim;
+  const Session& session = sessions_[claim.session];
+  return {.session = session.id,
+          .name = session.name,
+          .owner = claim.owner.ToString(),
+          .demand = claim.demand,
+          .client = claim.client.ToString(),
+          .waited = AgeOf(claim, time)};
 }
 
 Answer LockTable::Get(const GetRequest& request, ClusterTime time) const {

@@ -60,10 +60,7 @@ std::vector<LimitUse> Node::ListLimits() const {
 
 Answer Node::LocalLocks(const ListLocksRequest& request, const Now& now) const {
   if (!has_table_copy()) return RefuseLocalRead();
-  Answer answer = {.outcome = Outcome::kOk};
-  answer.locks = core_.table().List(request, core_.consensus.TimeAt(now.slow),
-                                    &answer.more);
-  return answer;
+  return core_.table().ListInOrder(request, core_.consensus.TimeAt(now.slow));
 }
 
 Diagnosis Node::Diagnose() const {

@@ -16,8 +16,11 @@ constexpr size_t kEventsPerListed = 32;
 
 void LookUp(const NodeCore& core, const ListLocksRequest& what,
             ReadResult& result) {
-  result.locks = core.table().List(what, core.consensus.TimeAt(core.now.slow),
-                                   &result.more);
+  Answer answer =
+      core.table().ListInOrder(what, core.consensus.TimeAt(core.now.slow));
+  result.locks = std::move(answer.locks);
+  result.waiters = std::move(answer.waiters);
+  result.more = answer.more;
 }
 
 void LookUp(const NodeCore& core, const ListMembersRequest&,

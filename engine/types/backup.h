@@ -5,6 +5,7 @@
 
 #include "engine/types/kept_values.h"
 #include "engine/types/memory.h"
+#include "engine/types/request.h"
 
 namespace cachalot {
 
@@ -30,9 +31,6 @@ struct Backup {
 // Its value names the backup from which a cluster has its values. No backup
 // contains it.
 inline constexpr char kRestoreKey[] = "cachalot restore";
-// The locks whose values are the last ticks of scheduled jobs.
-inline constexpr char kCronPrefix[] = "cron/";
-
 }  // namespace cachalot
 
 #endif  // ENGINE_TYPES_BACKUP_H_

@@ -124,6 +124,30 @@ struct RevokeRequest {
   std::string reason;  // told to the holder; 1..limits::kReasonBytesMax bytes
 };
 
+// The locks whose values are the last ticks of scheduled jobs.
+inline constexpr char kCronPrefix[] = "cron/";
+// Begins the key of each election.
+inline constexpr char kElectionPrefix[] = "election/";
+
+// The orders other than kByKey show an operator what is stuck. They have one
+// page, and omit elections and scheduled jobs, whose standbys wait by design.
+// An agent or a leader before 0.13.0 answers in the order of the keys.
+enum class ListOrder : uint8_t {
+  kByKey,
+  // The locks that have waiters, each with its oldest holder. Answer::waiters
+  // has the waiter of each lock that has waited longest.
+  kLongestWait,
+  // Grants, under their first keys. Empty if the request has a prefix, because
+  // a search for one would read the whole table.
+  kLongestHold,
+};
+
+// An order of a later release counts as kByKey.
+constexpr ListOrder ToListOrder(uint8_t number) {
+  const auto order = static_cast<ListOrder>(number);
+  return order <= ListOrder::kLongestHold ? order : ListOrder::kByKey;
+}
+
 // Lists locks in the order of their keys. A lock that several hold is listed
 // once for each of them, in the order of their tokens. A lock without holder is
 // listed once, without a token, if it has waiters, a value or a delay.
@@ -134,6 +158,7 @@ struct ListLocksRequest {
   std::string after;
   FencingToken after_token;
   uint32_t limit = 0;  // at most so many; 0 or above the maximum: the maximum
+  ListOrder order = ListOrder::kByKey;
   // For agents. If set, the list has the grants above `after_token` that are
   // attached to this anchor, by token and with all their keys. A leader before
   // 0.12.0 ignores it.

@@ -38,7 +38,8 @@ Offset<wire::Read> ToTable(Writer& writer, const Read& read) {
     return wire::CreateRead(writer.builder(), read.number, prefix, after,
                             locks->limit, wire::ReadKind::Locks, 0, nullptr,
                             nullptr, locks->after_token.number(), false, false,
-                            nullptr, 0, 0, locks->anchor.number());
+                            nullptr, 0, 0, locks->anchor.number(),
+                            static_cast<uint8_t>(locks->order));
   }
   if (const auto* waiters = std::get_if<ListWaitersRequest>(&read.what)) {
     const auto key = writer.Bytes(waiters->key);
@@ -87,6 +88,7 @@ Read FromTable(Reader& reader, const wire::Read& read) {
           .after = reader.Bytes(read.after(), limits::kKeyBytesMax, "after"),
           .after_token = reader.Token(read.after_token()),
           .limit = read.limit(),
+          .order = ToListOrder(read.order()),
           .anchor = reader.Token(read.anchor())};
       return result;
     case wire::ReadKind::Members:

@@ -425,6 +425,7 @@ AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
   request.lock.releases_itself = body->releases_itself();
   request.withdrawn = body->withdrawn();
   request.list.limit = body->limit();
+  request.list.order = ToListOrder(body->list_order());
   request.skip = body->skip();
   request.is_local = body->is_local();
   read_text(body->member(), kKeyBytesMax, "member", request.member);

@@ -495,6 +495,7 @@ std::string EncodeLocal(const LocalRequest& request) {
   body.add_prefix(prefix);
   body.add_after(after);
   body.add_limit(request.list.limit);
+  body.add_list_order(static_cast<uint8_t>(request.list.order));
   body.add_withdrawn(request.withdrawn);
   body.add_keep_renewed(request.keep_renewed);
   body.add_releases_itself(lock.releases_itself);

@@ -13,7 +13,7 @@
 namespace cachalot {
 namespace {
 
-constexpr absl::string_view kKeyPrefix = "election/";
+constexpr absl::string_view kKeyPrefix = kElectionPrefix;
 constexpr size_t kNameBytesMax = 1000;
 
 }  // namespace

@@ -47,7 +47,7 @@ absl::Status PrintLeader(const ClientOptions& options,
 
 int Elect(const ClientOptions& options, RunArguments run,
           const std::string& value) {
-  run.lock.key.insert(0, "election/");
+  run.lock.key.insert(0, kElectionPrefix);
   run.body = [&](const Answer& grant) {
     const ExitCode code =
         value.empty() ? ExitCode::kOk
@@ -62,7 +62,7 @@ int Elect(const ClientOptions& options, RunArguments run,
 
 ExitCode ObserveElection(const ClientOptions& options,
                          const std::string& name) {
-  const std::string key = absl::StrCat("election/", name);
+  const std::string key = absl::StrCat(kElectionPrefix, name);
   std::optional<Leadership> told;
   const auto look = [&](const LockEvents&) -> std::optional<ExitCode> {
     const Asked asked =
