@@ -355,6 +355,7 @@ class BrowserTest(unittest.TestCase):
         cachalot("value", key, "--owner", "backup", "--set", "a secret", PODS[1].local)
         with start("lock", key, "--owner", "report", PODS[2].local):
             self.await_text("locks", key)
+            self.await_text("waits", "cachalot-2 for report")
             self.press("/", "page/")
             eventually(lambda: "long/" not in self.text("locks"))
             self.press(Keys.TAB, Keys.ENTER)
@@ -368,6 +369,7 @@ class BrowserTest(unittest.TestCase):
         self.await_text("events", "it hangs")
         with start("cron", "<b>report", "@every 1s", PODS[1].local, "--", "sh", "-c", "exit 37") as runner:
             self.await_text("jobs", "37")
+            self.await_text("failing", "<b>report its last run exited with 37")
             runner.terminate()
         self.assertIn("<b>report", self.text("jobs"))
         self.assertTrue(self.browser.find_elements(By.CSS_SELECTOR, "#jobs .timeline .failed"))

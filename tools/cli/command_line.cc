@@ -16,7 +16,7 @@
 #include "tools/base/flags.h"
 #include "tools/base/output.h"
 #include "tools/cli/arguments.h"
-#include "tools/cli/client/overview.h"
+#include "tools/cli/client/top.h"
 
 namespace cachalot::tools {
 namespace {
@@ -26,6 +26,7 @@ CLI::Option* AddWhat(CLI::App& command, std::string& what,
                      const std::vector<std::string>& words) {
   const std::string list = absl::StrJoin(words, ", ");
   return AddOperand(command, "action", what, list)
+      ->option_text(absl::StrJoin(words, "|"))
       ->check([words, list](const std::string& word) -> std::string {
         if (absl::c_linear_search(words, word)) return "";
         return absl::StrCat("\"", word, "\" is not one of ", list);
@@ -135,12 +136,16 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
     if (restores == line.snapshot.directory.empty()) {
       throw CLI::ValidationError(
           restores ? "restore requires a directory after the file"
-                   : line.snapshot.what + " does not take a directory");
+                   : absl::StrCat(line.snapshot.what,
+                                  " does not take a directory, such as \"",
+                                  line.snapshot.directory, "\""));
     }
     const bool saves = line.snapshot.what == "save";
     if (!saves &&
         (line.snapshot.is_tokens_only || !line.snapshot.from.empty())) {
-      throw CLI::ValidationError("--from and --tokens-only are for save");
+      throw CLI::ValidationError(line.snapshot.from.empty()
+                                     ? "--tokens-only is for save"
+                                     : "--from is for save");
     }
     if (!restores && line.snapshot.declares_loss)
       throw CLI::ValidationError("--declare-lost is for restore");
@@ -253,10 +258,12 @@ void AddAccess(CLI::App& app, CommandLine& line) {
 }
 
 void AddTop(CLI::App& app, CommandLine& line) {
-  CLI::App& command = AddCommand(app, "top",
-                                 "Show members, locks and events, updated "
-                                 "every second\n\nPress q to quit.",
-                                 "cachalot top --prefix jobs/");
+  CLI::App& command =
+      AddCommand(app, "top",
+                 "Show what is wrong, and then members, locks and "
+                 "events\n\nProblems, failing jobs and the longest waits come "
+                 "first. The screen is updated every second. Press q to quit.",
+                 "cachalot top --prefix jobs/");
   AddAgentOptions(command, line.client);
   AddOption(command, "--prefix", "TEXT", line.list.prefix,
             "show only keys that begin with TEXT");
@@ -395,7 +402,9 @@ CLI::Option* AddMoment(CLI::App& command, const std::string& flag,
     const std::optional<absl::Time> moment = ReadMoment(text);
     if (!moment.has_value()) {
       throw CLI::ValidationError(
-          flag, absl::StrCat("expected a time such as ", kForms));
+          flag,
+          absl::StrCat("\"", text, "\" is not a time; expected a time such as ",
+                       kForms));
     }
     time = *moment;
   };

@@ -121,6 +121,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} had locks that expired or were revoked"
           action: "The logs have them as lock_lost and lock_revoked. Run `cachalot why KEY`."
+      - alert: CachalotLongWait
+        # Every voter reports every lock. Exclude a key with {key!~"PATTERN"}.
+        expr: min by (job, key) (cachalot_lock_wait_seconds) > 600
+        labels: {severity: warning}
+        annotations:
+          summary: "A client has waited for the lock {{ $labels.key }} for over ten minutes"
+          action: "`cachalot top` and `cachalot why KEY` name the holder. If it hangs, end it, or run `cachalot release KEY --force`."
+      - alert: CachalotLongHold
+        expr: min by (job, key) (cachalot_lock_hold_seconds) > 6 * 3600
+        labels: {severity: info}
+        annotations:
+          summary: "The lock {{ $labels.key }} has been held for over six hours"
+          action: "`cachalot why KEY` names the holder. If it hangs, end it. If the hold is intended, exclude the key from this rule."
       - alert: CachalotJobFailed
         # Every agent reports every job.
         expr: >-

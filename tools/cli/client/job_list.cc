@@ -13,6 +13,7 @@
 #include "absl/time/clock.h"
 #include "engine/types/backup.h"
 #include "io/service/status_codes.h"
+#include "tools/base/words.h"
 
 namespace cachalot::tools {
 namespace {
@@ -173,12 +174,45 @@ std::vector<const JobView*> ChooseUrgent(const JobList& list,
         absl::StrContains(job.name, filter))
       jobs.push_back(&job);
   }
-  absl::c_stable_partition(jobs, [](const JobView* job) {
-    return job->has_failed() || job->overdue >= absl::Minutes(1) ||
-           job->overrun > absl::ZeroDuration();
-  });
+  absl::c_stable_partition(
+      jobs, [](const JobView* job) { return !DescribeFailure(*job).empty(); });
   jobs.resize(std::min(jobs.size(), count));
   return jobs;
+}
+
+std::vector<const JobView*> ChooseFailing(const JobList& list) {
+  std::vector<const JobView*> jobs;
+  for (const JobView& job : list.jobs) {
+    if (job.state != JobView::State::kRetired && !DescribeFailure(job).empty())
+      jobs.push_back(&job);
+  }
+  return jobs;
+}
+
+std::string DescribeFailure(const JobView& job) {
+  if (job.overrun > absl::ZeroDuration()) {
+    return absl::StrCat("its run has taken ", Words(job.overrun),
+                        " longer than expected");
+  }
+  if (job.overdue >= absl::Minutes(1))
+    return absl::StrCat("a tick is ", Words(job.overdue), " overdue");
+  if (!job.has_failed()) return "";
+  const JobRun& last = *job.status.last();
+  return absl::StrCat("its last run ",
+                      last.exit_code != JobRun::kInterrupted
+                          ? absl::StrCat("exited with ", last.exit_code)
+                          : "was interrupted",
+                      " on ", last.host);
+}
+
+std::vector<std::string> DescribeRefusedFiles(const JobList& list) {
+  std::vector<std::string> problems;
+  problems.reserve(list.refused_files.size());
+  for (const RefusedFile& file : list.refused_files) {
+    problems.push_back(absl::StrCat(file.host, " has refused the crontab ",
+                                    file.path, "; its log says why"));
+  }
+  return problems;
 }
 
 Json JobToJson(const JobView& job) {

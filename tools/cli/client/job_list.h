@@ -39,6 +39,13 @@ std::vector<const JobView*> ChooseUrgent(const JobList& list,
                                          absl::string_view filter,
                                          size_t count);
 
+// The jobs whose last run has failed, or that are overdue or overrun.
+std::vector<const JobView*> ChooseFailing(const JobList& list);
+// What is wrong with such a job, as in "its last run exited with 1 on web-1".
+std::string DescribeFailure(const JobView& job);
+// One problem for each.
+std::vector<std::string> DescribeRefusedFiles(const JobList& list);
+
 Json JobToJson(const JobView& job);
 
 }  // namespace cachalot::tools

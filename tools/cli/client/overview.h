@@ -9,6 +9,7 @@
 
 #include "io/api/lock_query.h"
 #include "io/telemetry/agent_status.h"
+#include "tools/agent/monitor/stuck_locks.h"
 #include "tools/cli/client/ask.h"
 
 namespace cachalot::tools {
@@ -22,7 +23,8 @@ struct Overview {
   std::optional<AgentStatus> status;  // unset: the agent does not answer
   std::vector<std::string> problems;  // the agent's, and why a part is missing
   std::vector<MemberInfo> members;
-  std::vector<LockInfo> locks;
+  LongestWaits waits;
+  std::vector<LockInfo> locks;  // those of `waits` first
   bool has_more_locks = false;
   std::vector<LockEvent> events;   // the latest first; of many, a sample
   std::optional<LockState> story;  // of one lock
@@ -42,15 +44,13 @@ class OverviewReader {
   // Adds a refusal to the problems.
   std::optional<LocalReply> Ask(RequestBody request, Overview& view);
   void ReadLocks(const std::string& prefix, bool is_local, Overview& view);
+  void ReadWaits(const std::string& prefix, bool is_local, Overview& view);
   void ReadEvents(const std::string& prefix, Overview& view);
 
   const ClientOptions options_;
   std::unique_ptr<LocalClient> client_;  // null: to be connected
   WaitDeadline deadline_ = WaitDeadline::Never();
 };
-
-// `top`: shows it each second until Ctrl+C; once, if the output is no terminal.
-ExitCode ShowTop(const ClientOptions& options, const std::string& prefix);
 
 }  // namespace cachalot::tools
 

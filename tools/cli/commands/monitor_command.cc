@@ -17,6 +17,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "engine/types/limits.h"
 #include "io/local/client.h"
 #include "io/local/protocol.h"
@@ -32,6 +33,7 @@
 #include "tools/agent/monitor/metrics.h"
 #include "tools/agent/monitor/page/assets.h"
 #include "tools/agent/monitor/process_use.h"
+#include "tools/agent/monitor/stuck_locks.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/cli/client/job_list.h"
@@ -122,11 +124,47 @@ class JobWatch {
   WaitDeadline fresh_ = WaitDeadline::After(absl::ZeroDuration());
 };
 
+// Reads the longest waits and holds at most once a second. An agent without a
+// copy of the table has none, so that a large cluster does not load its leader.
+class StuckWatch {
+ public:
+  StuckWatch(const ClientOptions& options, bool shows_keys)
+      : options_(options), shows_keys_(shows_keys) {
+    options_.timeout = std::min(options.timeout, AgentPatience());
+  }
+
+  const std::string& Metrics() {
+    if (fresh_.has_passed()) {
+      metrics_ = FormatStuckLocks(
+          {.waits = LongestWaits::From(List(ListOrder::kLongestWait)),
+           .holds = List(ListOrder::kLongestHold).locks},
+          shows_keys_);
+      fresh_ = WaitDeadline::After(absl::Seconds(1));
+    }
+    return metrics_;
+  }
+
+ private:
+  Answer List(ListOrder order) const {
+    const ListLocksRequest list = {.limit = StuckLocks::kCountMax,
+                                   .order = order};
+    std::optional<LocalReply> reply =
+        AskQuietly(options_, ClusterRequest{list, /*is_local=*/true});
+    return reply.has_value() ? std::move(reply->answer) : Answer();
+  }
+
+  ClientOptions options_;
+  const bool shows_keys_;
+  std::string metrics_;
+  WaitDeadline fresh_ = WaitDeadline::After(absl::ZeroDuration());
+};
+
 HttpAnswer Refuse(absl::string_view why) {
   return {.code = 503, .body = absl::StrCat(why, "\n")};
 }
 
-HttpAnswer ShowMetrics(const absl::StatusOr<Findings>& found, JobWatch& jobs) {
+HttpAnswer ShowMetrics(const absl::StatusOr<Findings>& found, JobWatch& jobs,
+                       StuckWatch& stuck) {
   HttpAnswer answer = {.type = "text/plain; version=0.0.4; charset=utf-8"};
   answer.body = absl::StrCat(
       "# HELP cachalot_up 1 if the agent answers.\n# TYPE cachalot_up gauge\n"
@@ -134,11 +172,17 @@ HttpAnswer ShowMetrics(const absl::StatusOr<Findings>& found, JobWatch& jobs) {
       found.ok() ? 1 : 0, "\n",
       found.ok() ? FormatMetrics(found->status, found->process) : "");
   if (!found.ok()) return answer;
+  answer.body += stuck.Metrics();
   const absl::StatusOr<JobList>& list = jobs.Look();
   answer.body += FormatJobMetrics(list.ok() ? &list->jobs : nullptr,
                                   list.ok() && list->more);
   if (list.ok()) answer.body += FormatRefusedFiles(list->refused_files);
   return answer;
+}
+
+void WriteContended(JsonWriter& body, const ContendedLock& each) {
+  WriteLock(body, each.lock);
+  body.AddObject("longest", [&] { WriteWaiter(body, each.waiter); });
 }
 
 Json ToJson(const Overview& view, const std::string& key) {
@@ -161,6 +205,8 @@ Json ToJson(const Overview& view, const std::string& key) {
   body["upgrade"] =
       status.upgrade.pending.empty() ? "" : UpgradeInWords(status.upgrade);
   body["members"] = ListToJson(view.members, WriteMember);
+  body["waits"] = ListToJson(view.waits.locks, WriteContended);
+  body["more_waits"] = view.waits.more;
   body["locks"] = ListToJson(view.locks, WriteLock);
   body["more"] = view.has_more_locks;
   body["events"] = ListToJson(view.events, WriteEvent);
@@ -175,6 +221,14 @@ void AddJobs(const JobList& list, const std::string& filter, Json& body) {
   body["more_jobs"] = jobs.size() > kShownMax;
   jobs.resize(std::min(jobs.size(), kShownMax));
   for (const JobView* const job : jobs) body["jobs"].push_back(JobToJson(*job));
+  const std::vector<const JobView*> failing = ChooseFailing(list);
+  body["failing_count"] = failing.size();
+  for (const JobView* job : absl::MakeSpan(failing).subspan(0, kShownMax)) {
+    body["failing"].push_back({{"name", Escape(job->name)},
+                               {"problem", Escape(DescribeFailure(*job))}});
+  }
+  for (const std::string& problem : DescribeRefusedFiles(list))
+    body["problems"].push_back(Escape(problem));
   body["now"] = absl::ToUnixMillis(absl::Now());
 }
 
@@ -220,6 +274,7 @@ class Page {
     const WaitDeadline deadline = WaitDeadline::After(kPatience);
     Json body = ToJson(reader_.Read(prefix, key, deadline), key);
     body["jobs"] = Json::array();
+    body["failing"] = Json::array();
     if (body.contains("standing")) {
       const absl::StatusOr<JobList>& list = jobs_.Look();
       if (list.ok()) AddJobs(*list, job_filter, body);
@@ -234,7 +289,8 @@ class Page {
   absl::Duration spent_;
 };
 
-HttpAnswer Show(AgentWatch& agent, JobWatch& jobs, absl::string_view path) {
+HttpAnswer Show(AgentWatch& agent, JobWatch& jobs, StuckWatch& stuck,
+                absl::string_view path) {
   if (path == "/") return {.body = absl::StrCat(kPages, "\n")};
   if (path != "/metrics" && path != "/healthz" && path != "/readyz") {
     return {.code = 404,
@@ -242,7 +298,7 @@ HttpAnswer Show(AgentWatch& agent, JobWatch& jobs, absl::string_view path) {
                                  "\n")};
   }
   const absl::StatusOr<Findings>& found = agent.Look();
-  if (path == "/metrics") return ShowMetrics(found, jobs);
+  if (path == "/metrics") return ShowMetrics(found, jobs, stuck);
   if (!found.ok()) return Refuse(found.status().message());
   if (path == "/healthz") return {.body = "the agent answers\n"};
   const absl::string_view words = StandingInWords(found->status);
@@ -258,11 +314,13 @@ ExitCode Monitor(const ClientOptions& options,
   CatchInterrupts(HangUp::kInterruptsAtTerminal);
   AgentWatch agent(options);
   JobWatch jobs(options, &agent);
+  StuckWatch stuck(options, /*shows_keys=*/!arguments.no_page);
   Page page(options, &jobs);
   const absl::StatusOr<std::unique_ptr<HttpServer>> server =
       HttpServer::Create(arguments.http, [&](absl::string_view path) {
         auto part = arguments.no_page ? std::nullopt : page.Show(path);
-        return part.has_value() ? *std::move(part) : Show(agent, jobs, path);
+        return part.has_value() ? *std::move(part)
+                                : Show(agent, jobs, stuck, path);
       });
   if (!server.ok()) return Fail(kProgram, server.status());
   const absl::Status said = WriteOutput(

@@ -48,6 +48,34 @@ tests:
       - {alertname: CachalotProblem, eval_time: 9m, exp_alerts: []}
       - {alertname: CachalotAwaitsOrder, eval_time: 10m, exp_alerts: []}
 
+  - name: a long wait and a long hold alert once, by the voter that reports the least
+    interval: 1m
+    input_series:
+      - series: cachalot_lock_wait_seconds{job="cachalot", instance="a", key="db"}
+        values: 60+60x19 stale
+      - series: cachalot_lock_wait_seconds{job="cachalot", instance="b", key="db"}
+        values: 60+60x14 30+60x4 stale
+      - series: cachalot_lock_hold_seconds{job="cachalot", instance="a", key="db"}
+        values: 21000+60x19 stale
+    alert_rule_test:
+      - {alertname: CachalotLongWait, eval_time: 9m, exp_alerts: []}
+      - alertname: CachalotLongWait
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: cachalot, key: db}
+            exp_annotations:
+              summary: A client has waited for the lock db for over ten minutes
+              action: "`cachalot top` and `cachalot why KEY` name the holder. If it hangs, end it, or run `cachalot release KEY --force`."
+      - {alertname: CachalotLongWait, eval_time: 16m, exp_alerts: []}
+      - {alertname: CachalotLongHold, eval_time: 9m, exp_alerts: []}
+      - alertname: CachalotLongHold
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: info, job: cachalot, key: db}
+            exp_annotations:
+              summary: The lock db has been held for over six hours
+              action: "`cachalot why KEY` names the holder. If it hangs, end it. If the hold is intended, exclude the key from this rule."
+
   - name: an upgrade alerts in its last days, until it is held
     interval: 1m
     input_series:

@@ -21,6 +21,7 @@
 #include "io/telemetry/agent_status.h"
 #include "tools/agent/monitor/job_metrics.h"
 #include "tools/agent/monitor/process_use.h"
+#include "tools/agent/monitor/stuck_locks.h"
 
 namespace cachalot::tools {
 namespace {
@@ -123,6 +124,33 @@ TEST(MetricsTest, ANameCannotAddLines) {
               HasSubstr(R"(name="a\"} 1\\x0acachalot_ready 0\\\\\\xff")"));
 }
 
+StuckLocks SomeStuckLocks() {
+  return {
+      .waits = {.locks = {{{.key = "db"}, {.waited = absl::Minutes(2)}},
+                          {{.key = "new"}, {.waited = absl::Seconds(1)}}}},
+      .holds = {{.key = "read", .held_for = absl::Minutes(9)},
+                {.key = "idle", .is_cached = true, .held_for = absl::Hours(1)},
+                {.key = "read", .held_for = absl::Minutes(5)},
+                {.key = "db", .held_for = absl::Minutes(3)}}};
+}
+
+TEST(MetricsTest, HaveOneSampleForEachLongWaitAndLongHold) {
+  const auto values = Parse(FormatStuckLocks(SomeStuckLocks(), true));
+  EXPECT_EQ(values.size(), 3);
+  EXPECT_EQ(values.at(R"(cachalot_lock_wait_seconds{key="db"})"), 120);
+  EXPECT_EQ(values.at(R"(cachalot_lock_hold_seconds{key="read"})"), 540);
+}
+
+TEST(MetricsTest, ShowNoKeyIfThePageIsDisabled) {
+  const auto values = Parse(FormatStuckLocks(SomeStuckLocks(), false));
+  EXPECT_EQ(values.size(), 2);
+  EXPECT_EQ(values.at(R"(cachalot_lock_hold_seconds{key=""})"), 540);
+}
+
+TEST(MetricsTest, TakeNoListOfAnOlderReleaseForWaits) {
+  EXPECT_TRUE(LongestWaits::From({.locks = {{.key = "a"}}}).locks.empty());
+}
+
 TEST(MetricsTest, KnowWhatAProcessUses) {
   const ProcessUse use = ReadProcessUse(getpid());
   EXPECT_GT(use.resident_bytes.value_or(0), uint64_t{1} << 20);
@@ -146,6 +174,7 @@ TEST(MetricsTest, ThePageHasEachOfThem) {
   std::set<std::string> names = {"cachalot_up"};
   for (const auto& [series, value] :
        Parse(FormatMetrics(LeaderStatus(), ReadProcessUse(getpid())) +
+             FormatStuckLocks(SomeStuckLocks(), true) +
              FormatJobMetrics(&jobs) + FormatRefusedFiles({{"h", "/a"}}))) {
     names.insert(MetricOf(series));
   }

@@ -4,6 +4,9 @@
 
 const SILENCE_MAX_MS = 5000;
 const LATE_MS = 60000;
+// Rows of each table at the top, so that neither pushes the other out of sight.
+const FAILING_MAX = 5;
+const WAITS_MAX = 10;
 const element = (id) => document.getElementById(id);
 
 // --- Words -------------------------------------------------------------------
@@ -177,10 +180,28 @@ function showJobs({jobs, more_jobs: hasMore, now}) {
   }, (job) => isLate(job) || job.overrun_ms > 0 || (job.last_run && job.last_run.exit_code !== 0));
 }
 
+function showWhatIsWrong({failing, failing_count: failures = 0, waits, more_waits: hasMore}) {
+  element("failing-section").hidden = failures === 0;
+  fill("failing", failing.slice(0, FAILING_MAX), {"Job": (job) => job.name, "Problem": (job) => job.problem});
+  element("more-failing").hidden = failures <= FAILING_MAX;
+  setText(element("more-failing"), `${failures} jobs are failing. They come first under Scheduled jobs.`);
+  element("waits-section").hidden = waits.length === 0;
+  fill("waits", waits.slice(0, WAITS_MAX), {
+    "Key": link,
+    "Longest wait": ({longest}) => longest.client && lasting(longest.waited_ms),
+    "Waiters": (lock) => lock.waiters,
+    "Waiter": ({longest}) => who(longest.waiter, longest.owner),
+    "Holder": HOLDER.Holder,
+    "Held for": (lock) => lock.client && lasting(lock.held_ms),
+  });
+  element("more-waits").hidden = !hasMore && waits.length <= WAITS_MAX;
+}
+
 function show(view) {
   setText(element("problems"), view.problems.join("\n"));
   if (!view.standing) return showStanding("the agent does not answer", {isStale: true});
   showStanding(view.standing, {isReady: view.ready});
+  showWhatIsWrong(view);
   document.title = `${view.name} in ${view.cluster}`;
   setText(element("title"), document.title);
   setText(element("leader"), view.members.find((member) => member.id === view.leader)?.name ?? "none");
