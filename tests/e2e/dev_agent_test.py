@@ -53,7 +53,7 @@ class DevAgentTest(unittest.TestCase):
 
     def test_it_is_ready_when_it_says_so_and_keeps_nothing(self):
         said = self.start()
-        for word in [self.socket, self.page, "Python", "Go", "Node.js", "C++"]:
+        for word in [self.socket, self.page, "Python", "Go", "Node.js", "Java", "C++"]:
             self.assertIn(word, said)
         (curl,) = [line.split(maxsplit=1)[1] for line in said.splitlines() if "curl" in line]
         self.assertIn('"outcome":"ok"', run("sh", "-c", curl).stdout)
@@ -67,6 +67,21 @@ class DevAgentTest(unittest.TestCase):
         self.start()
         self.assertEqual(self.local("try", "KEY").returncode, 0)
         self.assertEqual(list(self.private.iterdir()), [])
+
+    def test_the_example_of_the_help_works_when_it_is_pasted_whole(self):
+        example = run(PROGRAM, "--help").stdout.split("Example:\n")[1].split("\n\n")[0]
+        settings = {
+            "PATH": f"{os.path.dirname(PROGRAM)}:/usr/bin:/bin",
+            "CACHALOT_AGENT": self.socket,
+            "CACHALOT_BIND": "127.0.0.1:0",
+            "CACHALOT_HTTP": self.page,
+        }
+        result = subprocess.run(
+            ["bash", "-ec", f"trap 'kill $!; wait' EXIT\n{example}"],
+            env=settings, capture_output=True, text=True, timeout=PATIENCE_S,
+        )
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertRegex(result.stdout, r"(?m)^nightly +dev")
 
     def test_it_listens_at_the_first_socket_of_the_list_that_is_safe(self):
         self.private.chmod(0o777)

@@ -85,6 +85,11 @@ absl::Status RequireSeeds(const AgentOptions& options) {
       !options.founders.empty()) {
     return absl::OkStatus();
   }
+  // The advice below repeats the address.
+  if (const absl::Status bind = ParseHostPort(options.bind).status();
+      !bind.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat("--bind ", bind.message()));
+  }
   return absl::InvalidArgumentError(absl::StrCat(
       "no seeds: pass --join HOST:PORT with the address of a member, or "
       "bootstrap a new cluster with this agent's own address: --join ",

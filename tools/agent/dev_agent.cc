@@ -236,6 +236,7 @@ std::string DescribeDevAgent(const AgentOptions& options) {
   Python   with cachalot.connect().lock("KEY", ttl=30): ...
   Go       cachalot.NewCoordinator("", nil, nil).Acquire(ctx, "KEY", 30*time.Second, nil)
   Node.js  await connect().withLock("KEY", {}, async (lock) => { ... })
+  Java     try (HeldLock lock = Client.connect().acquire("KEY")) { ... }
   C++      cachalot::Coordinator::Create({.agent = cachalot::kDefaultAgent})
   C        cachalot_member_options options = {.size = sizeof(options), .agent = "default"};
   HTTP     curl --unix-socket $1 -d '{"key": "KEY", "ttl": "30s"}' http://localhost/v1/acquire

@@ -48,11 +48,16 @@ CLI::Option* AddDuration(CLI::App& app, const std::string& name,
                          absl::Duration& duration,
                          const std::string& description);
 
-// Adds a flag that reads one of a few words.
+// Adds a flag that reads one of a few words. The manual page and the completion
+// find them in its option_text(), separated by "|".
 template <typename Value>
 CLI::Option& AddChoice(CLI::App& command, const std::string& flag, Value& value,
                        std::vector<std::pair<std::string, Value>> choices,
                        const std::string& description) {
+  const std::string words =
+      absl::StrJoin(choices, "|", [](std::string* out, const auto& choice) {
+        absl::StrAppend(out, choice.first);
+      });
   return *command
               .add_option_function<std::string>(
                   flag,
@@ -74,7 +79,8 @@ CLI::Option& AddChoice(CLI::App& command, const std::string& flag, Value& value,
                                            absl::StrJoin(choices, ", ", word)));
                   },
                   description)
-              ->type_name("WORD");
+              ->type_name("WORD")
+              ->option_text(words);
 }
 
 // What a program does when parsing has ended early: writes the help or the

@@ -118,13 +118,43 @@ bool IsProgram(const std::string& word) {
   });
 }
 
+// The words of other tools, and what to run instead.
+constexpr std::pair<absl::string_view, absl::string_view> kFamiliarWords[] = {
+    {"unlock free", "release KEY --token TOKEN"},
+    {"acquire take exec", "run KEY -- COMMAND"},
+    {"trylock try-lock", "try KEY"},
+    {"list ls", "locks"},
+    {"revoke break steal force-unlock", "release KEY --force --reason TEXT"},
+    {"extend refresh keepalive", "renew KEY --token TOKEN"},
+    {"get show describe inspect", "why KEY"},
+    {"info health", "status"},
+    {"nodes peers", "members"},
+    {"start serve server daemon", "agent"},
+    {"join", "agent --join HOST:PORT"},
+    {"remove force-leave", "kick MEMBER"},
+    {"backup", "snapshot save FILE"},
+    {"restore", "snapshot restore FILE DIRECTORY"},
+    {"lead campaign", "elect NAME -- COMMAND"}};
+
+// Empty if there is none.
+std::string SuggestCommand(const std::string& word,
+                           const std::vector<std::string>& commands) {
+  for (const auto& [words, command] : kFamiliarWords) {
+    for (const absl::string_view familiar : absl::StrSplit(words, ' ')) {
+      if (absl::EqualsIgnoreCase(word, familiar))
+        return absl::StrCat("`cachalot ", command, "`");
+    }
+  }
+  return FindIntended(word, commands);
+}
+
 const CLI::App& FindCommand(const CLI::App& app, const std::string& name) {
   std::vector<std::string> names;
   for (const CLI::App* command : app.get_subcommands({})) {
     if (command->get_name() == name) return *command;
     names.push_back(command->get_name());
   }
-  const std::string intended = FindIntended(name, names);
+  const std::string intended = SuggestCommand(name, names);
   throw CLI::ValidationError(absl::StrCat(
       "unknown command \"", name, "\"",
       intended.empty() ? "" : absl::StrCat("; did you mean ", intended, "?")));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "CLI/CLI.hpp"
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
@@ -412,7 +413,11 @@ void AddListCommands(CLI::App& app, CommandLine& line) {
   CLI::App& status = AddClientCommand(
       app, line.client, "status", "Show the state of the agent and its cluster",
       "cachalot status --port 7947");
-  status.callback([&line] { line.exit_code = ShowStatus(line.client); });
+  AddDuration(status, "--wait", line.status_wait,
+              "first wait this long for the agent to start and be ready to "
+              "grant locks; if it is not, exit with 4");
+  status.callback(
+      [&line] { line.exit_code = ShowStatus(line.client, line.status_wait); });
 }
 
 // What an operator does to a running cluster.
@@ -423,7 +428,8 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
 
   CLI::App& leave = AddClientCommand(
       app, line.client, "leave",
-      "Make the agent release its locks, leave the cluster and exit\n\nThe "
+      "Make this agent release its locks, leave the cluster for good and "
+      "exit\n\nThe "
       "cluster ends with its last member. If it has stored values, the command "
       "first prints what would be lost, and at a terminal waits 10s for "
       "Ctrl+C.",
@@ -456,7 +462,8 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
 
   CLI::App& kick = AddClientCommand(
       app, line.client, "kick",
-      "Remove a member from the cluster\n\nIt loses its vote at once. If it is "
+      "Remove another member from the cluster, such as one that has "
+      "failed\n\nIt loses its vote at once. If it is "
       "reachable, it releases its locks and exits; otherwise its locks are "
       "held until their leases expire. A name that several members have is "
       "refused, and their ids are listed.",
@@ -540,11 +547,13 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
 }
 
 constexpr std::pair<const char*, const char*> kCommandGroups[] = {
-    {"Run a program under a lock", "run cron crontab jobs elect"},
-    {"Acquire and release locks", "try lock renew release value verify"},
-    {"Inspect", "locks members status why watch top monitor replay journal"},
+    {kEverydayCommands, "run elect crontab jobs locks why top status agent"},
+    {"Run one scheduled job", "cron"},
+    {"Acquire and release locks by hand",
+     "try lock renew release value verify"},
+    {"Inspect", "members watch monitor replay journal"},
     {"Operate a cluster",
-     "agent init leave transfer-leader kick stop recover dissolve snapshot "
+     "init leave transfer-leader kick stop recover dissolve snapshot "
      "end-quarantine raise-tokens upgrade"},
     {"Security", "key cert access"}};
 
@@ -566,8 +575,8 @@ int Main(int argc, char** argv) {
   app.footer(
       absl::StrCat("Example:\n"
                    "  cachalot agent --dev &\n"
-                   "  cachalot run nightly-backup -- ./backup\n"
-                   "  cachalot locks\n\n",
+                   "  cachalot status --wait 10s\n"
+                   "  cachalot run nightly -- cachalot locks\n\n",
                    ExitCodesHelp()));
   app.set_version_flag("--version", VersionLine("cachalot"),
                        "print the version");
@@ -594,7 +603,8 @@ int Main(int argc, char** argv) {
     const ExitCode code = EndParsing(app, error, kProgram);
     const bool has_extras =
         error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError);
-    if (has_extras && app.got_subcommand("run")) {
+    if (has_extras && app.got_subcommand("run") &&
+        !absl::c_linear_search(line.words, "--")) {
       Complain("write -- before the command: cachalot run KEY -- COMMAND...");
     }
     return static_cast<int>(code);

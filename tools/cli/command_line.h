@@ -38,6 +38,7 @@ struct CommandLine {
   LockArguments lock;
   absl::Duration wait = absl::Seconds(30);  // of `lock` alone
   bool hold = false;                        // of `lock` alone
+  absl::Duration status_wait;
   RunArguments run;
   RunArguments lead = {.lock = {/*default_ttl=*/absl::Seconds(15),
                                 /*default_wait=*/limits::WaitMax()},

@@ -17,6 +17,33 @@ constexpr size_t kHelpColumns = 100;
 constexpr size_t kOptionIndent = 28;
 constexpr size_t kCommandIndent = 19;
 
+// The options that the guide uses, which come first in their command's help.
+constexpr std::pair<absl::string_view, absl::string_view> kEverydayOptions[] = {
+    {"agent",
+     "--dev --config --check-config --cluster --bind --join --founders "
+     "--data-dir --await-init --cert --cert-key --ca --crl --clients --http"},
+    {"run", "--wait --ttl --time-limit"},
+    {"elect", "--ttl --grace"},
+    {"cron", "--zone --time-limit"},
+    {"try", "--ttl --print-token"},
+    {"lock", "--wait --ttl --print-token"},
+    {"release", "--token --force --reason"}};
+
+bool IsEveryday(const CLI::App& command, const CLI::Option& option) {
+  for (const auto& [name, flags] : kEverydayOptions) {
+    if (name != command.get_name()) continue;
+    for (const absl::string_view flag : absl::StrSplit(flags, ' ')) {
+      if (option.check_name(std::string(flag))) return true;
+    }
+  }
+  return false;
+}
+
+std::string HeadingOf(const CLI::App& command, const CLI::Option& option) {
+  if (!option.nonpositional()) return "Arguments";
+  return IsEveryday(command, option) ? "Everyday options" : option.get_group();
+}
+
 // Appends `text` to `line`, and continues on lines that begin at `indent`.
 std::string Wrapped(std::string line, absl::string_view text, size_t indent) {
   std::string lines;
@@ -84,6 +111,7 @@ std::string FormatHelp(const CLI::App& app) {
                    app.get_name());
   HelpSections sections;
   const std::vector<const CLI::App*> commands = app.get_subcommands({});
+  sections.Add(kEverydayCommands, "");
   for (const CLI::App* command : commands) {
     const std::string text = command->get_description();
     sections.Add(command->get_group(),
@@ -92,6 +120,7 @@ std::string FormatHelp(const CLI::App& app) {
   }
   usage += commands.empty() ? " [OPTIONS]" : " COMMAND [OPTIONS]";
   sections.Add("Arguments", "");
+  sections.Add("Everyday options", "");
   sections.Add("Options", "");
   std::vector<const CLI::Option*> options = app.get_options();
   std::stable_partition(options.begin(), options.end(), [&](const auto* each) {
@@ -104,7 +133,7 @@ std::string FormatHelp(const CLI::App& app) {
       const std::string word = name == "COMMAND..." ? "-- " + name : name;
       usage += option->get_required() ? " " + word : " [" + word + "]";
     }
-    sections.Add(option->nonpositional() ? option->get_group() : "Arguments",
+    sections.Add(HeadingOf(app, *option),
                  HelpEntry(name, option->get_description(), kOptionIndent));
   }
   std::string help = usage + "\n\n";

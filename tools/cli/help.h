@@ -7,6 +7,9 @@
 
 namespace cachalot::tools {
 
+// The group of commands with which the help begins.
+inline constexpr char kEverydayCommands[] = "Everyday commands";
+
 // The text of --help, in lines of at most 100 columns. Commands are listed by
 // their groups, each with the first line of its description. The options of the
 // default group precede those of the named groups.

@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "absl/strings/substitute.h"
 
 namespace cachalot::tools {
 namespace {
@@ -97,6 +98,67 @@ std::vector<std::string> Flags(const CLI::App& app) {
   return flags;
 }
 
+// The words from which a value or an operand is chosen; empty if it is free.
+std::string Choices(const CLI::Option& option) {
+  return absl::StrReplaceAll(option.get_option_text(), {{"|", " "}});
+}
+
+// Shell code that sets `flags`, `operands` and `values` for `app`. The last is
+// set only if the previous word is a flag that takes a value.
+std::string DescribeForCompletion(const CLI::App& app,
+                                  absl::string_view indent) {
+  std::string operands;
+  std::string cases;
+  std::vector<std::string> free;
+  for (const CLI::App* command : VisibleCommands(app))
+    absl::StrAppend(&operands, operands.empty() ? "" : " ",
+                    command->get_name());
+  for (const CLI::Option* option : VisibleOptions(app)) {
+    if (!option->nonpositional()) absl::StrAppend(&operands, Choices(*option));
+    if (option->get_items_expected_max() == 0) continue;
+    for (const std::string& name : option->get_lnames()) {
+      if (Choices(*option).empty()) {
+        free.push_back("--" + name);
+      } else {
+        absl::StrAppend(&cases, indent, "  --", name, ") values=\"",
+                        Choices(*option), "\" ;;\n");
+      }
+    }
+  }
+  if (!free.empty()) {
+    absl::StrAppend(&cases, indent, "  ", absl::StrJoin(free, " | "),
+                    ") values= ;;\n");
+  }
+  return absl::StrCat(indent, "flags=\"", absl::StrJoin(Flags(app), " "),
+                      "\"\n", indent, "operands=\"", operands, "\"\n", indent,
+                      "case \"${previous}\" in\n", cases, indent, "esac\n");
+}
+
+// $0 is the program, $1 the cases of its commands, and $2 its own words. Bash
+// makes three words of --flag=value. Without an offer it completes file names.
+constexpr char kCompletion[] = R"sh(# Completes the command line of $0 in bash.
+_$0_words() {
+  local word="$${COMP_WORDS[COMP_CWORD]}" previous="$${COMP_WORDS[COMP_CWORD - 1]}"
+  local flags operands values=- each first=1
+  [[ "$${word}" != = ]] || word=
+  [[ "$${previous}" != = ]] || previous="$${COMP_WORDS[COMP_CWORD - 2]}"
+  COMPREPLY=()
+  case "$${COMP_WORDS[1]}/$$((COMP_CWORD > 1))" in
+$1    *)
+$2      ;;
+  esac
+  for each in "$${COMP_WORDS[@]:first:COMP_CWORD - first}"; do
+    [[ "$${each}" != -- ]] || return 0
+    [[ " $${operands} " != *" $${each} "* ]] || operands=
+  done
+  if [[ "$${values}" == - ]]; then
+    [[ "$${word}" == -* ]] && values="$${flags}" || values="$${operands}"
+  fi
+  COMPREPLY=($$(compgen -W "$${values}" -- "$${word}"))
+}
+complete -o default -F _$0_words $0
+)sh";
+
 }  // namespace
 
 std::string ToManPage(const CLI::App& app, absl::string_view program,
@@ -124,29 +186,15 @@ std::string ToManPage(const CLI::App& app, absl::string_view program,
 }
 
 std::string ToBashCompletion(const CLI::App& app, absl::string_view program) {
-  std::vector<std::string> names;
+  constexpr char kIndent[] = "      ";
   std::string cases;
   for (const CLI::App* command : VisibleCommands(app)) {
-    names.push_back(command->get_name());
-    absl::StrAppend(&cases, "      ", command->get_name(), ") words=\"",
-                    absl::StrJoin(Flags(*command), " "), "\"; break ;;\n");
+    absl::StrAppend(&cases, "    ", command->get_name(), "/1)\n", kIndent,
+                    "first=2\n", DescribeForCompletion(*command, kIndent),
+                    kIndent, ";;\n");
   }
-  std::vector<std::string> at_top = names;
-  for (const std::string& flag : Flags(app)) at_top.push_back(flag);
-  const std::string choose =
-      cases.empty() ? ""
-                    : absl::StrCat(
-                          "  local i\n"
-                          "  for ((i = 1; i < COMP_CWORD; ++i)); do\n"
-                          "    case \"${COMP_WORDS[i]}\" in\n",
-                          cases, "    esac\n  done\n");
-  return absl::StrCat(
-      "# Completes the command line of ", program, " in bash.\n_", program,
-      "_words() {\n  local words=\"", absl::StrJoin(at_top, " "), "\"\n",
-      choose,
-      "  COMPREPLY=($(compgen -W \"${words}\" -- \"${COMP_WORDS[COMP_CWORD]}\""
-      "))\n}\ncomplete -o default -F _",
-      program, "_words ", program, "\n");
+  return absl::Substitute(kCompletion, program, cases,
+                          DescribeForCompletion(app, kIndent));
 }
 
 void AddPageFlags(CLI::App& app, absl::string_view program,

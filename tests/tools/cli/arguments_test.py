@@ -15,7 +15,7 @@ import unittest
 
 sys.path.insert(0, os.getcwd())
 
-from tests.released.survey import PATIENCE_S, Agent  # noqa: E402
+from tests.released.survey import PATIENCE_S, Agent, await_true  # noqa: E402
 from tests.runner.needs import skip_without  # noqa: E402
 
 PROGRAM = os.path.abspath(os.environ.get("CACHALOT_PROGRAM", "tools/cachalot"))
@@ -66,6 +66,54 @@ class HelpTest(CommandLineTest):
             self.assertLessEqual(max(map(len, text.splitlines())), 100, text)
             self.assertNotRegex(text, r"Excludes|Needs:|REQUIRED|INT in|POSITIVE|Positionals")
 
+    def test_help_begins_with_what_is_used_every_day(self):
+        def first_list(*command):
+            sections = re.findall(r"^(\w.*):\n((?:  .*\n)+)", self.output("help", *command), re.M)
+            entries = next(entries for title, entries in sections if title != "Arguments")
+            return re.findall(r"^  ([a-z-]+)", entries, re.M)
+
+        self.assertEqual(
+            sorted(first_list()), "agent crontab elect jobs locks run status top why".split()
+        )
+        self.assertEqual(sorted(first_list("run")), ["--time-limit", "--ttl", "--wait"])
+        self.assertIn("--dev", first_list("agent"))
+        self.assertNotIn("--force-bootstrap", first_list("agent"))
+
+    def test_a_familiar_word_gets_a_hint(self):
+        for word, hint in [
+            ("unlock", "cachalot release KEY --token"),
+            ("acquire", "cachalot run KEY"),
+            ("list", "cachalot locks"),
+            ("revoke", "cachalot release KEY --force"),
+        ]:
+            self.assert_refused(hint, word, "k")
+
+    def test_advice_fits_the_mistake(self):
+        self.assertNotIn("write --", self.cachalot("run", "--frob", "k", "--", "true").stderr)
+        self.assert_refused("write -- before", "run", "k", "ls", "--frob")
+
+    def test_completion_knows_actions_and_choices(self):
+        def offers(*words):
+            script = (
+                f"{self.output('--bash-completion')}\n"
+                'COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _cachalot_words; echo "${COMPREPLY[*]}"'
+            )
+            self.write("complete.sh", script)
+            command = ["bash", self.folder / "complete.sh", "cachalot", *words]
+            return subprocess.check_output(command, text=True, timeout=PATIENCE_S).split()
+
+        self.assertEqual(offers("snapshot", ""), ["save", "restore", "show"])
+        self.assertEqual(offers("jobs", "--json", "h"), ["history"])
+        self.assertEqual(offers("run", "k", "--mode", "s"), ["shared"])
+        self.assertEqual(offers("run", "k", "--mode", "=", "s"), ["shared"])
+        self.assertEqual(offers("agent", "--fsync", "="), ["always", "none"])
+        self.assertEqual(offers("help", "rene"), ["renew"])
+        self.assertEqual(offers("run", "--tt"), ["--ttl"])
+        # Bash then completes file names.
+        self.assertEqual(offers("snapshot", "save", ""), [])
+        self.assertEqual(offers("cert", "--dir", ""), [])
+        self.assertEqual(offers("run", "k", "--", "ls", "--t"), [])
+
     def test_help_and_version_are_commands_too(self):
         self.assertEqual(self.output("help"), self.output("--help"))
         self.assertEqual(self.output("help", "run"), self.output("run", "--help"))
@@ -93,6 +141,11 @@ class HelpTest(CommandLineTest):
             ("--json", "unknown option --json; write the command before its options"),
             ("status --json=x", "invalid value: --json = x"),
             ("lock", "missing argument: key"),
+            ("agent --bind foo", '--bind "foo": no port'),
+            ("cert ca extra", '"extra"'),
+            ("snapshot save f extra", '"extra"'),
+            ("snapshot show f --tokens-only", "--tokens-only is for save"),
+            ("replay d --from soon", '"soon" is not a time'),
             ("replay", "missing argument: directories"),
         ]:
             with self.subTest(line):
@@ -102,6 +155,17 @@ class HelpTest(CommandLineTest):
         self.assert_refused(r"\x1b[2J", "try", "k", "--ttl", "\x1b[2J")
         self.assert_refused(r"\x1b[2J", "cron", "k", "\x1b[2J", "--", "true")
         self.assert_refused(r"\x1b[2J", "access", "check", "\x1b[2J")
+
+
+class StatusTest(CommandLineTest):
+    def test_a_wait_fails_if_the_agent_does_not_get_ready(self):
+        self.assertEqual(self.cachalot("status", "--wait", "200ms").returncode, 4)
+        flags = ["--data-dir", self.folder / "data", "--await-init"]
+        self.enterContext(Agent(PROGRAM, self.folder, "a", *flags))
+        await_true("the agent", lambda: self.cachalot("status").returncode == 0)
+        late = self.cachalot("status", "--wait", "200ms")
+        self.assertEqual(late.returncode, 4)
+        self.assertIn("not ready to grant locks within 200ms", late.stderr)
 
 
 class ConfigurationTest(CommandLineTest):
@@ -194,7 +258,8 @@ class AgentTest(CommandLineTest):
     def setUp(self):
         super().setUp()
         flags = ["--state-dir", self.folder / "state"]
-        self.enterContext(Agent(PROGRAM, self.folder, "a", *flags)).await_grants()
+        self.agent = self.enterContext(Agent(PROGRAM, self.folder, "a", *flags))
+        self.agent.await_grants()
 
     def lock_of(self, *flags):
         locks = self.output("run", "k", *flags, "--", PROGRAM, "locks", "--json")
@@ -259,6 +324,39 @@ class AgentTest(CommandLineTest):
         line = self.output("try", key, "--json")
         self.assertIn(r"é\u009b\u202e\u007f\udb40\udc41", line)
         self.assertEqual(json.loads(line)["key"], key)
+
+    def test_a_revocation_says_what_has_become_of_the_grant(self):
+        self.output("try", "plain", "--ttl", "1h")
+        said = self.output("release", "plain", "--force", "--reason", "hung")
+        self.assertIn("was not told", said)
+        revoke = f"trap '' TERM; {PROGRAM} release held --force --reason hung"
+        said = self.cachalot("run", "held", "--", "sh", "-c", revoke).stdout
+        self.assertIn("ends when its holder releases it", said)
+
+    def test_top_begins_with_failing_jobs_and_the_longest_waits(self):
+        def start(*words):
+            process = subprocess.Popen([PROGRAM, *words], env=self.environment)
+            self.addCleanup(process.wait, PATIENCE_S)
+            self.addCleanup(process.terminate)
+
+        for batch in range(8):
+            keys = [word for key in range(15) for word in ("--also", f"account/{batch}/{key}")]
+            self.output("try", f"account/{batch}", "--ttl", "1h", *keys)
+        start("cron", "broken", "@every 1s", "--", "sh", "-c", "exit 37")
+        for key in ["z/first", "y/second"]:
+            self.output("try", key, "--ttl", "1h")
+            start("run", key, "--wait", "5m", "--owner", "deploy", "--", "true")
+            await_true("the waiter", lambda: "deploy" in self.output("locks", "--waiters", key))
+        await_true("the failure", lambda: "exited with 37" in self.output("top"))
+        # This member has no copy of the table, and asks the leader.
+        flags = ["--state-dir", self.folder / "other", "--vote", "never"]
+        member = self.enterContext(Agent(PROGRAM, self.folder, "b", *flags, join=self.agent))
+        member.await_grants()
+        for agent in [self.agent, member]:
+            self.assertRegex(
+                self.output("top", "--agent", agent.socket),
+                r"(?s)\nbroken .*\nz/first [^\n]*deploy.*\ny/second .*\nMEMBER .*\naccount/0 ",
+            )
 
     def test_q_ends_top(self):
         skip_without(self, "terminal")

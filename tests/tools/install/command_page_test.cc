@@ -56,8 +56,8 @@ TEST_F(CommandPageTest, WhatHelpHidesIsOnNoPage) {
 
 TEST_F(CommandPageTest, TheCompletionHasEachCommandsOptions) {
   const std::string completion = ToBashCompletion(app_, "tool");
-  EXPECT_THAT(completion, HasSubstr("words=\"go --help -h\""));
-  EXPECT_THAT(completion, HasSubstr("go) words=\"--help -h --fast -f\""));
+  EXPECT_THAT(completion, HasSubstr("operands=\"go\""));
+  EXPECT_THAT(completion, HasSubstr("flags=\"--help -h --fast -f\""));
 }
 
 TEST_F(CommandPageTest, TheFlagsPrintThemInsteadOfRunning) {

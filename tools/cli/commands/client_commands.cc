@@ -27,6 +27,7 @@
 #include "tools/agent/json/status_json.h"
 #include "tools/agent/json/upgrade_text.h"
 #include "tools/agent/monitor/dropped.h"
+#include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/table.h"
 #include "tools/base/words.h"
@@ -192,7 +193,22 @@ ExitCode ListMembers(const ClientOptions& options,
   return Finish(written);
 }
 
-ExitCode ShowStatus(const ClientOptions& options) {
+namespace {
+
+bool AwaitReady(ClientOptions options, absl::Duration wait) {
+  const WaitDeadline deadline = WaitDeadline::After(wait);
+  options.timeout = std::min(options.timeout, wait);
+  do {
+    const std::optional<LocalReply> reply =
+        AskQuietly(options, StatusRequest());
+    if (reply.has_value() && reply->status.has_value() &&
+        IsReady(*reply->status))
+      return true;
+  } while (!deadline.has_passed() && Pause(absl::Milliseconds(50)));
+  return false;
+}
+
+ExitCode PrintStatus(const ClientOptions& options) {
   const Asked asked =
       AskOrRefuse(options, StatusRequest(), "cannot get the status");
   if (!asked.reply.has_value()) return asked.exit_code;
@@ -270,6 +286,18 @@ ExitCode ShowStatus(const ClientOptions& options) {
     table.Add({"problem", Escape(problem)});
   }
   return Finish(WriteOutput(table.ToString()));
+}
+
+}  // namespace
+
+ExitCode ShowStatus(const ClientOptions& options, absl::Duration wait) {
+  const bool is_late =
+      wait > absl::ZeroDuration() && !AwaitReady(options, wait);
+  const ExitCode code = PrintStatus(options);
+  if (!is_late || code != ExitCode::kOk) return code;
+  Complain(absl::StrCat("the agent was not ready to grant locks within ",
+                        Words(wait), "; its status says why"));
+  return ExitCode::kUnavailable;
 }
 
 }  // namespace cachalot::tools

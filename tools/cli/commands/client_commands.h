@@ -25,7 +25,8 @@ ExitCode ListLocks(const ClientOptions& options,
                    const ListArguments& arguments);
 ExitCode ListMembers(const ClientOptions& options,
                      const ListArguments& arguments);
-ExitCode ShowStatus(const ClientOptions& options);
+// With a `wait`, it fails unless the agent is ready within that time.
+ExitCode ShowStatus(const ClientOptions& options, absl::Duration wait);
 
 }  // namespace cachalot::tools
 

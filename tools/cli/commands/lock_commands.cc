@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
@@ -302,6 +303,33 @@ ExitCode Verify(const ClientOptions& options, const LockArguments& arguments) {
   return Finish(WriteDone(options, "verified", arguments, *token));
 }
 
+namespace {
+
+// The answer to a revocation does not say what kind of holder it has, so this
+// looks at what becomes of the grant.
+std::string DescribeRevoked(ClientOptions options, const std::string& key,
+                            const LockInfo& holder) {
+  options.timeout = std::min(options.timeout, absl::Seconds(1));
+  const WaitDeadline deadline = WaitDeadline::After(absl::Milliseconds(300));
+  do {
+    const std::optional<LocalReply> reply =
+        AskQuietly(options, ClusterRequest{GetRequest{.key = key}});
+    if (!reply.has_value()) break;
+    const auto is_revoked = [&holder](const LockInfo& lock) {
+      return lock.token == holder.token;
+    };
+    if (!reply->answer.more &&
+        absl::c_none_of(reply->answer.locks, is_revoked)) {
+      return "the grant has ended. If a script took it with `try` or `lock`, "
+             "that script was not told, and may still be working";
+    }
+  } while (!deadline.has_passed() && Pause(absl::Milliseconds(20)));
+  return absl::StrCat("the grant ends when its holder releases it, within ",
+                      Words(holder.remaining), " at most");
+}
+
+}  // namespace
+
 ExitCode Revoke(const ClientOptions& options,
                 const RevokeArguments& arguments) {
   RevokeRequest request = {.key = arguments.key, .reason = arguments.reason};
@@ -315,20 +343,17 @@ ExitCode Revoke(const ClientOptions& options,
                   absl::StrCat("cannot revoke ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   const LockInfo holder = asked.reply->answer.holder.value_or(LockInfo());
-  const WaitDeadline deadline = WaitDeadline::After(options.timeout);
   if (options.json) {
-    return Finish(
-        WriteJson(ObjectToJson(WriteRevoked, arguments.key, holder), deadline));
+    return Finish(WriteJson(ObjectToJson(WriteRevoked, arguments.key, holder),
+                            WaitDeadline::After(options.timeout)));
   }
+  const std::string fate = DescribeRevoked(options, arguments.key, holder);
   return Finish(WriteOutput(
-      absl::StrCat(
-          "revoked ", Escape(arguments.key), " from ",
-          Escape(holder.holder_name), holder.owner.empty() ? "" : " (",
-          Escape(holder.owner), holder.owner.empty() ? "" : ")", ", token ",
-          holder.token.ToString(),
-          "; the holder releases the lock when it is notified, within ",
-          Words(holder.lease_remaining), " at most\n"),
-      deadline));
+      absl::StrCat("revoked ", Escape(arguments.key), " from ",
+                   Escape(holder.holder_name), holder.owner.empty() ? "" : " (",
+                   Escape(holder.owner), holder.owner.empty() ? "" : ")",
+                   ", token ", holder.token.ToString(), "; ", fate, "\n"),
+      WaitDeadline::After(options.timeout)));
 }
 
 }  // namespace cachalot::tools

@@ -37,8 +37,10 @@ absl::Status CheckArguments(const CertArguments& arguments) {
   const bool is_authority = arguments.what == "ca";
   if (is_authority != arguments.names.empty()) {
     return absl::InvalidArgumentError(
-        is_authority ? "`cert ca` does not take a name"
-                     : "the name of a member or client is required");
+        is_authority
+            ? absl::StrCat("`cert ca` does not take a name, such as \"",
+                           Escape(arguments.names.front()), "\"")
+            : "the name of a member or client is required");
   }
   if (!arguments.hosts.empty() && arguments.what != "node") {
     return absl::InvalidArgumentError("--san applies only to `cert node`");
