@@ -49,6 +49,19 @@ build_wheel() {
     --no-build-isolation --no-cache-dir --wheel-dir "${built}" "${work}/python"
 }
 
+# The same package with the program, which pip puts on the PATH. The tag is that of PEP 600.
+build_platform_wheel() {
+  local folder
+  quietly /usr/bin/python3 -m wheel unpack --dest "${work}/wheel" "${built}"/*-any.whl
+  folder="$(basename "${work}"/wheel/*)"
+  install -D -m 755 -t "${work}/wheel/${folder}/${folder}.data/scripts" "${tree}/cachalot"
+  install -m 644 -t "${work}/wheel/${folder}/${folder}.dist-info" "${notices}"
+  sed -i "s/^Tag: .*/Tag: py3-none-manylinux_${glibc/./_}_$(uname -m)/" \
+    "${work}/wheel/${folder}/${folder}.dist-info/WHEEL"
+  SOURCE_DATE_EPOCH=1700000000 quietly /usr/bin/python3 -m wheel pack --dest-dir "${built}" \
+    "${work}/wheel/${folder}"
+}
+
 # TypeScript comes from the npm registry.
 build_npm_package() (
   cp -rL --no-preserve=mode tools/node "${work}/node"
@@ -59,7 +72,9 @@ build_npm_package() (
 )
 
 build_archive
+glibc="$(objdump -p "${tree}/cachalot" | grep -oP 'GLIBC_\K[0-9]+\.[0-9]+' | sort -V | tail -n 1)"
 build_wheel
+build_platform_wheel
 build_npm_package
 quietly tools/java/build.sh "${built}"
 tools/release/image.sh "${tree}/cachalot" "${notices}" "${version}" "${built}/${name}.oci.tar"
@@ -68,6 +83,5 @@ install -m 644 -t "${built}" "${notices}" tools/install/{compose,kubernetes}.yam
 (cd "${built}" && sha256sum -- * > "${work}/SHA256SUMS")
 mv "${built}"/* "${work}/SHA256SUMS" "${output}"
 
-glibc="$(objdump -p "${tree}/cachalot" | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -n 1)"
 echo "cachalot ${version} is in ${output}; its program needs glibc ${glibc} or later:"
 ls -1 "${output}"

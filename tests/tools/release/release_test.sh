@@ -56,7 +56,7 @@ tools/release/release.sh --optimized "${release}" && exit 1
 needs="${PWD}/tests/runner/needs.sh"
 cd "${release}"
 sha256sum --check SHA256SUMS
-[[ "$(wc -l < SHA256SUMS)" == 12 ]]
+[[ "$(wc -l < SHA256SUMS)" == 13 ]]
 [[ -s compose.yaml && -s kubernetes.yaml ]]
 grep -q 'Niels Lohmann' NOTICES
 grep -q '^openssl ' NOTICES
@@ -77,7 +77,10 @@ if grep -q '^12' /etc/debian_version; then
 fi
 # This error is an exception, which needs the unwinder of old_glibc.cc.
 archive/cachalot --no-such-flag || (($? == 2))
-/usr/bin/python3 -m pip install --no-index --target python "${release}"/*.whl
+/usr/bin/python3 -m pip install --no-index --target python "${release}"/*-any.whl
+# Given the folder, pip prefers the wheel that has the program.
+/usr/bin/python3 -m pip install --no-index --find-links "${release}" --target platform cachalot-locks
+[[ -s platform/cachalot/__init__.py && "$(platform/bin/cachalot --version)" == "$(archive/cachalot --version)" ]]
 echo '{}' > package.json
 npm install --offline --no-audit "${release}"/*.tgz
 cp "${release}"/*[0-9].jar cachalot.jar
