@@ -160,7 +160,10 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedisPy(
   if (!client.ok()) return client.status();
   const absl::StatusOr<std::vector<int>> ports = FreePorts(1);
   if (!ports.ok()) return ports.status();
-  const absl::StatusOr<ChildProcess> redis = StartRedis(ports->front(), {});
+  // As the agent is reached, since TCP would cost redis-py more.
+  const std::string socket = single.folder() + "/redis.sock";
+  const absl::StatusOr<ChildProcess> redis =
+      StartRedis(ports->front(), {"--unixsocket", socket});
   if (!redis.ok()) return redis.status();
   const LoadProgram load = LoadProgram::InPython();
   const auto contest = [&](const char* name, int clients) {
@@ -170,8 +173,7 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedisPy(
         {.clients = clients},
         AsProgram(load, "cachalot", single.SocketOf(0), PidsOf(single)),
         {{absl::StrCat("redis-py ", *client, " on ", *server),
-          AsProgram(load, "redis", absl::StrCat("127.0.0.1:", ports->front()),
-                    {redis->pid()})}}};
+          AsProgram(load, "redis", socket, {redis->pid()})}}};
   };
   return RunContests({contest("one thread", 1), contest("16 threads", 16)},
                      turns, duration);

@@ -1,4 +1,4 @@
-"""The Python load of tools:bench: pairs.py cachalot|redis ADDRESS THREADS SECONDS
+"""The Python load of tools:bench: pairs.py cachalot|redis SOCKET THREADS SECONDS
 
 Each thread takes and releases a lock of its own, again and again, through one shared client.
 It prints the figures of one turn, and of another for each line of its input.
@@ -23,8 +23,7 @@ def connect(system: str, address: str) -> Locker:
 
         cluster = cachalot.connect(address)
         return functools.partial(cluster.lock, ttl=LEASE_S)
-    host, _, port = address.rpartition(":")
-    server = importlib.import_module("redis").Redis(host, int(port))
+    server = importlib.import_module("redis").Redis(unix_socket_path=address)
     return functools.partial(server.lock, timeout=LEASE_S)
 
 
