@@ -20,36 +20,48 @@ namespace cachalot {
 // Who is in the cluster and who seems alive (SWIM, Lifeguard). The defaults
 // find a dead process in about two seconds and forgive pauses of one.
 struct MembershipOptions {
-  // One member is probed each period. More often finds failures sooner and
-  // costs two datagrams a time. [10 ms, 1 min]
+  // One member is probed in each interval. A shorter interval finds failures
+  // sooner, and each probe costs two datagrams.
+  // Range: [10ms, 1m]. Flag: --probe-interval.
   absl::Duration probe_interval = absl::Milliseconds(500);
-  // How long the probed member has to answer before others are asked to try.
-  // Less than half of probe_interval, so that helpers can answer within the
-  // period. Both grow while answers take longer. At least 1 ms.
+  // How long the probed member has to answer before other members repeat the
+  // probe. Less than half of `probe_interval`, so that they can answer within
+  // the interval. Both grow while answers take longer.
+  // Range: [1ms, 1m]. Flag: --probe-timeout.
   absl::Duration probe_timeout = absl::Milliseconds(150);
-  // How many others are asked to probe a silent member. [0, 8]
+  // How many other members are asked to probe a silent member.
+  // Range: [0, 8].
   int indirect_probes = 3;
-  // How long a suspect member may stay silent before it is called failed, on
-  // top of the time that the suspicion needs to reach it and its denial to come
-  // back (SuspicionMin() in engine/membership/timing.h). [0, 1 h]
+  // How long a suspected member may stay silent before it is declared failed,
+  // beyond the time that the suspicion needs to reach it and its denial to
+  // return (SuspicionMin() in engine/membership/timing.h).
+  // Range: [0, 1h]. Flag: --pause-tolerance.
   absl::Duration pause_tolerance = absl::Milliseconds(800);
-  // Unconfirmed suspicions last up to this many times the minimum. [1, 16]
+  // An unconfirmed suspicion lasts up to this many times the minimum.
+  // Range: [1, 16].
   int suspicion_max_multiplier = 6;
-  // News is sent to `gossip_fanout` members each interval while there is any.
-  // [1 ms, 1 min] and [1, 64]
+  // How often pending updates are sent.
+  // Range: [1ms, 1m].
   absl::Duration gossip_interval = absl::Milliseconds(100);
+  // To how many members they are sent each time.
+  // Range: [1, 64].
   int gossip_fanout = 3;
-  // Whole member lists are exchanged with one member each interval. [1 s, 1 h]
+  // How often the whole list of members is exchanged with one member.
+  // Range: [1s, 1h].
   absl::Duration push_pull_interval = absl::Seconds(15);
-  // A seed that does not answer is asked again after this, doubled each time,
-  // with full jitter. [1 ms, 1 h], the maximum not below the minimum.
+  // The first interval after which a silent seed is asked again. It doubles
+  // each time, with full jitter.
+  // Range: [1ms, 1h].
   absl::Duration join_retry_min = absl::Milliseconds(100);
+  // The longest such interval, at least `join_retry_min`.
+  // Range: [100ms, 1h].
   absl::Duration join_retry_max = absl::Seconds(5);
-  // One failed member is contacted each interval, so that partitions heal.
-  // [1 ms, 1 h]
+  // One failed member is contacted in each interval, so that partitions heal.
+  // Range: [1ms, 1h].
   absl::Duration reconnect_interval = absl::Seconds(2);
-  // Failed and left members are remembered for this long, so that old news of
-  // them does not bring them back. [1 s, 1 year]
+  // Members that have failed or left are remembered for this long, so that old
+  // gossip does not bring them back.
+  // Range: [1s, 8760h]. Flag: --forget-after.
   absl::Duration reap_after = absl::Hours(24);
 };
 
@@ -89,80 +101,92 @@ struct Portions {
 
 // One agreed order of commands (Raft).
 struct ConsensusOptions {
-  // The leader sends to every follower at least this often. [1 ms, 1 min]
+  // The leader sends to every follower at least this often.
+  // Range: [1ms, 1m]. Flag: --heartbeat.
   absl::Duration heartbeat_interval = absl::Milliseconds(50);
-  // A voter that has heard no leader for a time drawn from
-  // (election_timeout, 2 * election_timeout] asks for votes. A voter that has
-  // heard a leader within election_timeout refuses its vote to others, and a
-  // leader that no majority has answered for as long steps down. It is a
-  // minimum: the timeouts in force follow the measured delays.
-  // [3 * heartbeat_interval, 10 min]
+  // A voter that has heard no leader for one to two timeouts asks for votes. A
+  // voter that has heard a leader within the timeout refuses its vote to
+  // others, and a leader that no quorum has answered for as long steps down.
+  // The timeouts in force grow with the measured delays. At least three
+  // heartbeats.
+  // Range: [150ms, 10m]. Flag: --election-timeout.
   absl::Duration election_timeout = absl::Milliseconds(250);
-  // How many appends are sent to one follower ahead of its answers. [1, 4096]
+  // How many appends are sent to one follower ahead of its answers.
+  // Range: [1, 4096].
   int appends_in_flight_max = 64;
-  // A snapshot replaces the older part of the log when the log has grown by so
-  // many entries or bytes. Above 0.
+  // A snapshot replaces the older part of the log when the log has grown by
+  // this many entries. Above 0.
   uint64_t compact_after_entries = 16384;
+  // Or by this many bytes. Above 0.
   uint64_t compact_after_bytes = uint64_t{16} << 20;
-  // So many entries before it are kept for followers that lag a little.
+  // This many entries before the snapshot are kept for followers that lag.
   uint64_t compact_keep_entries = 1024;
 
   // The cluster has as many voters as healthy members, but an odd number, and
-  // at most this many. Odd, [1, 9]. Five voters survive the loss of two at
-  // once.
+  // at most this many. Must be odd. Five voters survive the loss of two.
+  // Range: [1, 9]. Flag: --voters.
   int voters_max = 5;
-  // A voter that has not saved what the leader sends for as long, since it is
-  // dead, cut off or has a disk that hangs, loses its vote to a healthy
-  // learner. A voter at whose address another process answers loses it after
-  // election_timeout. [0, 24 h]
+  // A voter that has acknowledged nothing for this long, because it is dead,
+  // partitioned or has a disk that hangs, loses its vote to a healthy learner.
+  // A voter at whose address another process answers loses its vote after
+  // `election_timeout`.
+  // Range: [0, 24h]. Flag: --replace-voter-after.
   absl::Duration replace_voter_after = absl::Seconds(5);
-  // The same for a voter that keeps its log (NodeOptions::keeps_log). It most
-  // often comes back, when its machine has restarted.
-  // [0, 24 h]
+  // The same for a voter with a data directory, which usually returns when its
+  // machine has restarted.
+  // Range: [0, 24h]. Flag: --replace-disk-voter-after.
   absl::Duration replace_disk_voter_after = absl::Minutes(1);
-  // A learner must have kept up with the log for as long before it becomes a
-  // voter. There is no such wait while a vote is free: a voter leaves or has
-  // left, or another process answers at its address, so that it will not come
-  // back (`vote_is_free` in engine/core/voter_health.cc). Then a learner that
-  // has caught up and answers is promoted at once. A voter that is merely
-  // silent frees no vote: replacing it takes replace_voter_after, and a learner
-  // that has waited. To displace a healthy voter of a lower rank, a learner
-  // must have kept up three times as long. [0, 24 h]
+  // How long a learner must have kept up with the log before it becomes a
+  // voter. To displace a healthy voter of a lower rank, it needs three times as
+  // long. A learner that has caught up takes a free vote at once. A vote is
+  // free if its voter leaves or has left, or another process answers at its
+  // address (`vote_is_free` in engine/core/voter_health.cc), but not if the
+  // voter is merely silent.
+  // Range: [0, 24h]. Flag: --promote-after.
   absl::Duration promote_after = absl::Seconds(1);
-  // For tests.
+  // The maximum sizes of log entries, appends and snapshot chunks, among
+  // others. Tests lower them; they must not exceed the defaults.
   Portions portions;
 };
 
 // Sessions, leases and retries.
 struct LeaseOptions {
-  // A process that dies loses its locks after this long. Longer survives longer
-  // partitions, up to limits::ValidityMax(); shorter frees the locks of the
-  // dead sooner. [1 s, 24 h]
+  // The lease of the member's session. A process that dies loses its locks
+  // after this long. A longer session survives longer partitions, but a holder
+  // counts on at most a minute of it (limits::ValidityMax()).
+  // Range: [1s, 24h]. Flag: --session-ttl.
   absl::Duration session_ttl = absl::Seconds(10);
-  // Bound on the error of a clock's rate, in parts per million: no grantor's
-  // clock runs faster, no holder's slower. 1000 is ten times the usual error of
-  // a quartz clock. The same in all members. [0, 100000]
+  // The bound on the error of a clock's rate, in parts per million. 1000 is ten
+  // times the usual error of a quartz clock. The same in all members.
+  // Range: [0, 100000]. Flag: --clock-error.
   int64_t rate_bound_ppm = 1000;
-  // Belief ends earlier by this, to allow for the granularity of timers. At
-  // most half of the shortest TTL, limits::TtlMin().
+  // A holder's validity ends this much earlier, to allow for the granularity of
+  // timers. The maximum is half of the shortest lease, limits::TtlMin().
+  // Range: [0, 50ms].
   absl::Duration slack = absl::Milliseconds(2);
-  // A request that got no answer is sent again after this, doubled each time.
-  // [1 ms, 1 h], the maximum not below the minimum.
+  // The first interval after which an unanswered request is sent again. It
+  // doubles each time.
+  // Range: [1ms, 1h].
   absl::Duration retry_min = absl::Milliseconds(100);
+  // The longest such interval, at least `retry_min`.
+  // Range: [100ms, 1h].
   absl::Duration retry_max = absl::Seconds(2);
-  // A renewal, release or list without an answer is answered after this time:
-  // kUnknown, or kUnavailable if it cannot have taken effect. [1 ms, 1 h]
+  // A renewal, release or list fails after this time without an answer: with
+  // kUnknown, or with kUnavailable if it cannot have taken effect.
+  // Range: [1ms, 1h]. Flag: --request-timeout.
   absl::Duration request_timeout = absl::Seconds(5);
-  // A node that was asked to leave has left, or refused to, after this time.
-  // [0, 1 h]
+  // If leaving takes longer, it is refused. If it was forced, the other members
+  // see a failure instead.
+  // Range: [0, 1h]. Flag: --leave-timeout.
   absl::Duration leave_timeout = absl::Seconds(5);
-  // If a node loses all its locks, so many holders are told in one step; and if
-  // it has more, its session is closed instead of releasing each. For tests.
-  // [1, 512]
+  // When a member loses all its locks, this many holders are notified in one
+  // step. A member with more locks closes its session instead of releasing
+  // each. For tests.
+  // Range: [1, 512].
   uint32_t losses_per_step = 512;
-  // The holder of a portable grant believes in it for at most this long after
-  // the cluster last answered, or for session_ttl if that is longer. More than
-  // limits::ValidityMax() has no effect. [0, 24 h]
+  // The longest validity of a portable lock, or `session_ttl` if that is
+  // longer. More than a minute (limits::ValidityMax()) has no effect.
+  // Range: [0, 24h].
   absl::Duration promise_max = absl::Minutes(1);
 };
 

@@ -30,230 +30,268 @@ class ClientCodec;
 // For CoordinatorOptions::agent: $CACHALOT_AGENT, or the agent of this machine.
 inline constexpr char kDefaultAgent[] = "default";
 
+// Durations are Abseil's or those of std::chrono. "Flag" names the option of
+// `cachalot agent` that has the same meaning.
 struct CoordinatorOptions {
-  // Where to listen: "HOST:PORT", "[V6]:PORT", or ":PORT" for all addresses.
-  // Port 0: any that is free.
+  // The address to listen on: "HOST:PORT", "[V6]:PORT", or ":PORT" for all
+  // addresses. Port 0 picks a free port. Required without `agent`.
+  // Flag: --bind.
   std::string bind;
-  // Where others reach this process, if not where it listens. "HOST:PORT"; port
-  // 0: the port of `bind`; ":PORT": another port, but an address as if this was
-  // empty. Empty: the address of `bind`; if that is for all addresses, one of
-  // this machine's that is not loopback, if there is any: that of a seed which
-  // is this process itself; the one from which a seed is reached; that of the
-  // default route.
+  // The address at which other members reach this process, if it differs from
+  // `bind`. In "HOST:PORT", port 0 means the port of `bind`, and ":PORT"
+  // changes only the port. Empty: the address of `bind`. If `bind` names all
+  // addresses, the member picks one that is not loopback: that of a seed which
+  // is this process, or else the one from which a seed is reached, or else that
+  // of the default route.
+  // Flag: --advertise.
   std::string advertise;
-  // Where members may be found, at least one; any that lives will do. A process
-  // whose only seed is itself founds a cluster. A name counts with all its
-  // addresses, and is looked up again for as long as this process lives; one
-  // that is not known (yet) is tried again.
+  // 1 to 64 addresses of members; one live member is enough. A process whose
+  // only seed is itself bootstraps a cluster. A host name stands for all its
+  // addresses, and is resolved again periodically, also if it is unknown.
+  // Flag: --join.
   std::vector<std::string> seeds;
-  // Looks up the names of `seeds`, `bind` and `advertise`. On threads of its
-  // own; one that hangs may outlive the coordinator, with what this function
-  // owns. Null: the machine's name service (getaddrinfo).
+  // Resolves the names in `seeds`, `bind` and `advertise`, on separate threads.
+  // A call that hangs may outlive the coordinator, together with whatever this
+  // function owns. Null: getaddrinfo().
   HostLookup lookup;
+  // How often the names in `seeds` are resolved again.
   SeedTiming seed_timing;
-  // For people. Empty: the advertised address.
+  // The name in lists and logs, at most 64 bytes. Empty: the advertised
+  // address.
+  // Flag: --name.
   std::string name;
-  // NodeOptions::cluster: processes of clusters of other names take nothing
-  // from this one, nor it from them.
+  // The name of the cluster, 1 to 64 bytes. Members with different cluster
+  // names ignore each other.
+  // Flag: --cluster.
   std::string cluster = kDefaultCluster;
-  // NodeOptions::founders and NodeOptions::bootstrap. Without both, a process
-  // whose only seed is this process itself founds a cluster if nobody answers
-  // within `birth_delay`. Then nothing is granted for `lease.session_ttl`,
-  // since a cluster that ran here before may still have holders.
+  // The names of the members that bootstrap the cluster together: at most 9,
+  // the same in each founder. Without `founders` and `bootstrap`, a process
+  // whose only seed is itself bootstraps a cluster if nobody answers within
+  // `birth_delay`. Without a directory, that cluster grants nothing for
+  // `lease.session_ttl`, because an earlier cluster may still have holders.
+  // Flag: --founders.
   std::vector<std::string> founders;
+  // Skips that quarantine, and is only for the very first start of a cluster.
+  // Without `founders`, this member bootstraps alone.
+  // Flag: --bootstrap.
   bool bootstrap = false;
-  // A file with the secret keys of the cluster, one in each line, the same in
-  // all members; `cachalot key` makes one. Members speak with the first key and
-  // understand all. What they say is encrypted, and who has none of the keys is
-  // not heard. Empty: whoever reaches this process's port may join, and take
-  // locks.
+  // A file with the 1 to 8 shared keys of the cluster, one in each line, which
+  // `cachalot key` creates. It must not be world-readable. A member encrypts
+  // with the first key and accepts all of them. Empty: any process that reaches
+  // the port can join and take locks.
+  // Flag: --key-file.
   std::string key_file;
-  // In place of `key_file`: each member has a certificate of its own, and can
-  // speak only under the name in it, which is the default of `name`.
+  // In place of `key_file`: the files of this member's certificate. The member
+  // can act only under the name in the certificate, which is the default of
+  // `name`.
+  // Flag: --cert.
   CertificateFiles certificates;
-  // Where this process keeps what it must not forget of its cluster: a
-  // directory of its own, which is made if it is missing. A process that
-  // remembers a cluster founds no other; it looks for its own, also at the last
-  // addresses of its members. Empty: it remembers nothing after its end.
+  // A dedicated directory for the metadata of the cluster, created if it is
+  // missing. A member that remembers a cluster bootstraps no other. It looks
+  // for that cluster, also at the last known addresses of its members. Empty:
+  // nothing is stored.
+  // Flag: --state-dir.
   std::string state_dir;
-  // In place of `state_dir`: a directory in which this process keeps its log,
-  // too, and so the locks. A lock is granted when a majority of the voters has
-  // it on disk, and a cluster whose processes have all ended goes on where it
-  // was once a majority of them is started again.
+  // In place of `state_dir`: a dedicated directory that also stores the log,
+  // and so the locks. A lock is granted when a quorum has it on disk. After all
+  // members have stopped, the cluster resumes once a quorum runs again.
+  // Flag: --data-dir.
   std::string data_dir;
-  // With `data_dir`: each grant waits for disks. If false it is as fast as in
-  // memory, and survives the end of all processes, but not a loss of power:
-  // whoever lost what it had promised comes back as a new member, if others
-  // remember; if all of them lost it, locks may be granted twice.
+  // With `data_dir`: each grant waits for the disks. If false, the log survives
+  // the end of all processes, but not a power failure. A member that has lost
+  // entries then rejoins as a new member, if the others notice. If a quorum has
+  // lost entries, locks may be granted twice.
+  // Flag: --fsync.
   bool fsync = true;
-  // NodeOptions::force_bootstrap, for a cluster that `state_dir` remembers and
-  // that is gone for good: founds another with the other founders, which are
-  // forced as well, or alone if there are none. For one start.
+  // Replaces a cluster that `state_dir` or `data_dir` remembers and that is
+  // gone for good. The member bootstraps with the other founders, which need
+  // the option too, or alone if there are none. Set it for one start only.
+  // Flag: --force-bootstrap.
   bool force_bootstrap = false;
-  // What is done if another cluster of this name is met that grants locks, too.
-  // The same in all members.
+  // The reaction to a second cluster of this name (tools/docs/recovery.md). The
+  // same in all members.
+  // Flag: --on-split.
   OnSplit on_split = OnSplit::kProtect;
-  // What is done if the majority of the voters is lost for a minute. kRecover:
-  // most of `founders`, if they are there, found another cluster, which grants
-  // nothing while somebody may believe in a lock of the first. If the missing
-  // voters were only cut off, and are a majority without them, both clusters
-  // grant locks until they meet. The same in all founders.
+  // The reaction to a quorum that is lost for a minute. With kRecover, a
+  // majority of `founders` bootstraps a new cluster, which grants nothing while
+  // a lock of the old cluster may be valid. If the missing voters were only
+  // partitioned and have a quorum, both clusters grant locks until they meet.
+  // The same in all founders.
+  // Flag: --on-majority-loss.
   OnMajorityLoss on_majority_loss = OnMajorityLoss::kWait;
-  // Path of a Unix socket for programs of this user and of root on this
-  // machine (io/local/client.h; io/local/path.h has the places where clients
-  // look by default). Empty: none.
+  // The path of a Unix socket, at most 107 bytes, through which commands and
+  // clients of this user and of root reach this process. io/local/path.h has
+  // the paths that clients try by default. Empty: no socket.
+  // Flag: --socket.
   std::string local_socket;
-  // A group, by name or number, whose members may use it too. Empty: none.
+  // A group, by name or number, that may use the socket too. Empty: none.
+  // Flag: --socket-group.
   std::string local_socket_group;
-  // With `certificates`: "HOST:PORT" or ":PORT" at which programs on other
-  // machines are served as those at the local socket are. Empty: none are.
+  // With `certificates`: the "HOST:PORT" or ":PORT" at which clients on other
+  // machines are served. Empty: none are served.
+  // Flag: --clients.
   std::string clients;
-  // Rules that say what the programs at both may do (tools/docs/security.md).
-  // Empty: those of this machine may do everything, others may take and read
-  // locks.
+  // The access rules for local and remote clients (tools/docs/security.md).
+  // Empty: local clients may do everything, and remote clients may acquire and
+  // read locks.
+  // Flag: --access-file.
   std::string access_file;
-  // A directory of its own, in which the latest steps of this member are kept
-  // for `cachalot replay`. The member then has one more thread, and pauses
-  // now and then to encode its state (io/record/README.md). Empty: none.
+  // A dedicated directory that keeps the latest steps of this member for
+  // `cachalot replay`. The member then has one more thread, and pauses now and
+  // then to encode its state (io/record/README.md). Empty: no record.
+  // Flag: --record.
   std::string record_dir;
-  // How much it takes on the disk. At least 1 MiB.
+  // The disk space for the record, like --record-size. At least 1 MiB.
   uint64_t record_bytes = uint64_t{1} << 30;
 
+  // How long a founder looks for an existing cluster before it bootstraps.
+  // Range: [0, 1h]. Flag: --birth-delay.
   TimeSpan birth_delay = absl::Seconds(2);
+  // Failure detection and gossip (engine/types/options.h).
   MembershipOptions membership;
+  // Elections, replication and the choice of voters (the same header).
   ConsensusOptions consensus;
+  // Sessions, clocks and retries (the same header).
   LeaseOptions lease;
 
-  // How much the callers of this member may have open at a time.
+  // How many calls may be pending. A further call fails with ResourceExhausted.
   CallerLimits limits;
 
-  // Called on the driver's thread whenever the node joins or loses a cluster,
-  // its leader or its session. Must not block.
+  // Called on the member's thread whenever the member gains or loses its
+  // cluster, its leader or its session. Must not block.
   std::function<void(const Standing&)> on_standing;
-  // Called on the driver's thread when Leave(), a program at the local socket,
-  // or an administrator who kicked this node, has made it leave.
+  // Called on the member's thread when the member has left, because of Leave(),
+  // a command at the local socket or a kick. Must not block.
   std::function<void()> on_left;
-  // Called on the driver's thread when a program at the local socket wants this
-  // process to end at once without leaving (`cachalot stop`): destroy the
-  // coordinator, in another thread. Null: such programs are refused.
+  // Called on the member's thread when `cachalot stop` asks this process to end
+  // at once without leaving. Destroy the coordinator in another thread. Must
+  // not block. Null: that command is refused.
   std::function<void()> on_stop;
-  // Called once, on another thread, when a sync has failed that a save of the
-  // log in `data_dir` waited for. The member saves and promises nothing more:
-  // destroy the coordinator, in another thread, or end the process. Must not
-  // block. Null: the member never uses that file again, writes its whole log to
-  // a new one, and goes on when that has worked.
+  // Called once, on another thread, when a sync of the log in `data_dir` has
+  // failed. The member then saves and acknowledges nothing more, so destroy the
+  // coordinator in another thread, or end the process. Must not block. Null:
+  // the member writes its whole log to a new file, and continues when that has
+  // succeeded.
   std::function<void(const absl::Status&)> on_failed_sync;
-  // Gets what happens to this node, at `log_level` and above, one record at a
-  // time, on a thread of its own: it may wait for a disk or a pipe. What it is
-  // too slow for is lost, counted and told of. Must not throw. Not called any
-  // more when the destructor has returned, which waits up to two seconds for
-  // what is queued, and for a call under way. Null: no text is made.
+  // Receives each record of `log_level` and above, one at a time, on a separate
+  // thread, so it may wait for a disk or a pipe. Records for which it is too
+  // slow are dropped, counted and reported. Must not throw. The destructor
+  // waits up to two seconds for queued records, and for a call under way; no
+  // call follows it. Null: nothing is logged.
   LogFunction log;
+  // The lowest level that `log` receives.
+  // Flag: --log-level.
   LogLevel log_level = LogLevel::kInfo;
-  // Not owned; may be null; outlives the coordinator. Called on the driver's
-  // thread.
+  // Receives the engine's observations on the member's thread. Not owned, and
+  // must outlive the coordinator. May be null.
   Observer* observer = nullptr;
 
-  // kNever: this member is never made a voter, and cannot be a founder.
-  // kPrefer: it ranks above others with the same kind of storage.
+  // kNever: this member never becomes a voter, and cannot be a founder.
+  // kPrefer: it ranks above other members with the same kind of storage.
+  // Flag: --vote.
   VotePolicy vote = VotePolicy::kAuto;
-  // Ranks this member like `cachalot agent`: where such members vote, other
+  // Ranks this member like `cachalot agent`. Where such members vote, other
   // embedded members without a data directory do not.
   bool is_agent = false;
-  // The older form of `founders`. 1: found a cluster alone if no seed answers;
-  // 0: never found one. More: the seeds and this member are exactly so many,
-  // and found it together. Each member's name must then be empty, or its host
-  // in `seeds`.
+  // Prefer `founders`. 0: never bootstrap. 1: bootstrap alone if no seed
+  // answers. 2 to 9: the seeds and this member are exactly that many, and
+  // bootstrap together. Each member's name must then be empty, or its host in
+  // `seeds`.
+  // Flag: --bootstrap-expect.
   std::optional<int> bootstrap_expect;
   // A second protocol for `local_socket` and `clients`; `cachalot agent` passes
   // HTTP. Null: none.
   std::function<std::unique_ptr<ClientCodec>()> client_codec;
-  // Makes this process a client of an agent instead of a member: a socket's
-  // path or the HOST:PORT of its --clients, or several with commas between
-  // them. kDefaultAgent: as `cachalot` finds its agent. Of the other options
-  // only `certificates`, `agent_user`, `name`, `limits`,
-  // `lease.request_timeout`, the log and `on_standing` apply
+  // Makes this process a client of an agent instead of a member, so leave
+  // `bind` empty. It is the path of a socket, the HOST:PORT of the agent's
+  // --clients, or a comma-separated list. kDefaultAgent finds the agent as the
+  // commands do. Of the other options only `certificates`, `agent_user`,
+  // `name`, `limits`, `lease.request_timeout`, the log and `on_standing` apply
   // (tools/docs/cpp.md).
   std::string agent;
-  // The user whose agent is trusted, besides root and this process's own.
+  // A user whose local agent is trusted, besides root and this process's user.
+  // Empty: the owner of /run/cachalot (tools/docs/security.md).
   std::string agent_user;
-  // The failure domain of this member, over which the votes are spread; at most
-  // 64 bytes. Empty: it names none (tools/docs/zones.md).
+  // The failure domain of this member, at most 64 bytes. Votes are spread over
+  // the zones (tools/docs/zones.md). Empty: no zone.
+  // Flag: --zone.
   std::string zone;
-  // The zone that should lead; the same on all members. Needs `zone`.
+  // The zone that should lead, the same in all members. Needs `zone`. Empty:
+  // any zone may lead.
+  // Flag: --leader-zone.
   std::string leader_zone;
   // While requests follow each other closely, the member's thread polls for the
   // next one instead of sleeping (tools/docs/performance.md).
+  // Flag: --busy-poll.
   bool busy_poll = false;
-  // A founder with a blank `data_dir` bootstraps no cluster before Init() or
-  // `cachalot init`, because its volume may just be missing. Needs `data_dir`.
+  // A founder with a blank `data_dir` bootstraps no cluster before Init(), or
+  // `cachalot init` at `local_socket`, because its volume may just be missing.
+  // Needs `data_dir`.
+  // Flag: --await-init.
   bool await_init = false;
 };
 
 struct LockOptions {
-  // How long to wait for the lock, whatever its lease. Infinite: for as long as
-  // it takes (a week).
+  // How long to wait for the lock, whatever its lease. A wait ends after a week
+  // at the latest.
   TimeSpan wait = absl::InfiniteDuration();
-  // Ends the call: Cancelled, and the lock is not held then. Once granted, the
-  // lock is not concerned. The asynchronous forms also have Withdraw().
+  // Cancels a blocking call, which then returns Cancelled without the lock. It
+  // has no effect once the lock is granted. The asynchronous calls also have
+  // Withdraw().
   std::stop_token stop;
-  // Who in this process asks. Shown to others; lets the lock be renewed and
-  // released by its key under the same owner. Empty: only by its HeldLock or
-  // its token.
+  // A label of at most 64 bytes that other clients see. The same owner can
+  // renew and release the lock by its key. Empty: only the HeldLock or the
+  // token can.
   std::string owner;
-  // Told when the lease runs out, is renewed after all, and, once and with its
-  // reason (LockChange; HeldLock::loss() has it, too), when the lock is lost,
-  // whoever caused that; but not of what the HeldLock's own Release() or
-  // destructor does. When one of these has returned, no call runs or begins;
-  // they wait for one that runs in another thread, so do not destroy a HeldLock
-  // under a mutex that its callback takes. Called on the driver's thread; must
-  // not block or throw; may call the asynchronous forms, and may destroy its
-  // HeldLock.
+  // Called when the lock becomes suspect, when it is renewed after all, and
+  // once with the reason when it is lost. It is not called for the HeldLock's
+  // own Release() or destructor. Those two wait for a call that is running, and
+  // no call follows them, so do not destroy a HeldLock under a mutex that its
+  // callback takes. It runs on the member's thread, and must not block or
+  // throw. It may make asynchronous calls, and may destroy its HeldLock.
   ChangeCallback on_change;
-  // Keeps the lock renewed, each time for its ttl, in the member's own thread:
-  // until it is released or lost, or `max_hold` after the grant, when its lease
-  // ends. A process that hangs keeps such a lock; `max_hold` bounds that. Not
-  // below the ttl.
+  // Renews the lock on the member's thread until it is released or lost. A
+  // process whose work hangs keeps such a lock; `max_hold` bounds that.
   bool renew = false;
+  // With `renew`: the lease ends this long after the grant. Not below the ttl.
   TimeSpan max_hold = absl::InfiniteDuration();
-  // With `renew`: renews it only if the holder has called
-  // HeldLock::MadeProgress() since the last time. So a holder that hangs loses
-  // the lock within 4/3 of its lease, or within two leases if the cluster does
-  // not answer meanwhile.
+  // With `renew`: renews the lock only if the holder has called
+  // HeldLock::MadeProgress() since the last renewal. A holder that hangs then
+  // loses the lock within 4/3 of its lease, or within two leases if the cluster
+  // does not answer meanwhile.
   bool must_progress = false;
-  // With whom the lock can be held at a time: nobody, or, for example, others
-  // that only read (LockMode::kShared). The queue is fair: nobody is granted
-  // the lock before a writer that waited first. Where it is said that nobody
-  // else can hold a lock, those are not meant with whom it is shared.
+  // Which other holders are admitted: none by default, or other readers with
+  // LockMode::kShared. No request overtakes a writer that waited first.
+  // Wherever these headers say that no other client can hold a lock, they mean
+  // in a conflicting mode.
   LockMode mode = LockMode::kExclusive;
-  // Makes the lock a semaphore: so many permits are there in all, and this
-  // holder takes `takes` of them. Everybody must say the same number at a time.
-  // [0, 65535]; 0: none.
+  // Makes the lock a semaphore with this many permits, up to 65535. All its
+  // holders must give the same number. 0: no semaphore.
   uint32_t permits = 0;
+  // How many of the permits this holder takes, up to `permits`.
   uint32_t takes = 1;
-  // Locks of this member that the caller has and keeps while it waits, by their
-  // tokens; at most 16. They are not in its way: so it can take a lock once
-  // more, or in another mode. If it waited for somebody who waits for what it
-  // holds, it is refused with Aborted at once. If one of them ends, so does the
-  // wait.
+  // The tokens of up to 16 locks of this member that the caller keeps while it
+  // waits. They do not block the request, so the caller can take a lock again,
+  // or in another mode. A request that would deadlock fails with Aborted at
+  // once. If one of these locks ends, so does the wait.
   std::vector<FencingToken> holding;
-  // Up to 15 more locks, each with its mode or permits, to be granted together
-  // with the first or not at all: one HeldLock, one token, one lease. Nothing
-  // is held during the wait, so the order of the keys causes no deadlock.
+  // Up to 15 more locks, each with its mode or permits. All are granted
+  // together, with one HeldLock, one token and one lease. Nothing is held
+  // during the wait, so the order of the keys causes no deadlock.
   std::vector<KeyDemand> also;
-  // If the lock is lost and not released, nobody else is granted it for so long
-  // after its end: time for requests that are under way to a resource that
-  // checks no tokens. This member may take it again at once for the same
-  // `owner`, if there is one, unless it was taken by force or lost twice. A
-  // delay ends with its cluster. [0, 1 min]
+  // If the lock is lost and not released, no other owner gets it for this long,
+  // up to a minute. That gives late requests time to reach a store that checks
+  // no tokens. This member may take the lock again at once for the same
+  // non-empty `owner`, unless it was revoked or lost twice. A delay ends with
+  // its cluster.
   TimeSpan delay = absl::ZeroDuration();
-  // After its release the lock stays with this member, and the next Lock() with
+  // After its release the lock stays with this member. The next Lock() with
   // `cache`, the same ttl and the same owner takes it without the network,
-  // under a higher token. It goes back when anybody else asks for it, or when
-  // it has not been used for a third of the ttl or two. Includes `renew`. Only
-  // for one exclusive lock, without `max_hold`, `must_progress`, `holding` and
-  // `delay`; it cannot be renewed or released by its owner's name. A use that
-  // renews it, sets its value or names it in `holding` is its last.
+  // under a higher token. The lock is returned when another client asks for it,
+  // or after one to two thirds of the ttl without a use. Implies `renew`. Only
+  // for one exclusive lock without `max_hold`, `must_progress`, `holding` and
+  // `delay`, and it cannot be renewed or released by its owner's name. A use
+  // that renews it, sets its value or names it in `holding` is its last.
   bool cache = false;
 };
 

@@ -1,5 +1,6 @@
-// tools/docs/configuration.md against what it describes: the agent's --help,
-// the fields of the options in the headers, and the ranges that are checked.
+// The documentation of the options against what it describes: the agent's
+// --help against tools/docs/configuration.md, and the comments of the fields in
+// the headers against that page and the ranges that are checked.
 
 #include <climits>
 #include <cstdint>
@@ -43,8 +44,9 @@ struct Option {
   std::string name;
   std::string type;
   std::string default_value;
-  std::string allowed;  // of the page alone
-  std::string flag;     // of the page alone
+  std::string allowed;  // not of --help
+  std::string flag;     // of a header alone
+  std::string comment;  // of a header alone
 
   std::string Line() const {
     return absl::StrCat(name, " | ", type, " | ", default_value);
@@ -78,12 +80,10 @@ std::map<std::string, std::vector<Option>> TablesOfThePage() {
     if (cells.size() < 7) continue;  // of the environment
     EXPECT_FALSE(absl::StripAsciiWhitespace(cells[cells.size() - 2]).empty())
         << line;
-    tables[heading].push_back(
-        {.name = WithoutQuotes(cells[1]),
-         .type = WithoutQuotes(cells[2]),
-         .default_value = WithoutQuotes(cells[3]),
-         .allowed = WithoutQuotes(cells[4]),
-         .flag = cells.size() == 8 ? WithoutQuotes(cells[5]) : ""});
+    tables[heading].push_back({.name = WithoutQuotes(cells[1]),
+                               .type = WithoutQuotes(cells[2]),
+                               .default_value = WithoutQuotes(cells[3]),
+                               .allowed = WithoutQuotes(cells[4])});
   }
   return tables;
 }
@@ -170,24 +170,48 @@ std::string BodyOf(const std::string& name) {
   return "";
 }
 
+// The first group of `pattern` in `text`, or nothing.
+std::string Find(const std::string& text, const char* pattern) {
+  std::smatch match;
+  return std::regex_search(text, match, std::regex(pattern)) ? match[1].str()
+                                                             : "";
+}
+
 std::vector<Option> FieldsOf(const std::string& name) {
-  std::string code;
-  for (const absl::string_view line : absl::StrSplit(BodyOf(name), '\n')) {
-    absl::StrAppend(&code, line.substr(0, line.find("//")), " ");
-  }
   static const std::regex kField(
-      "\\s*([^=]+[^\\s=])\\s+(\\w+)(\\s*=\\s*(.+))?\\s*");
+      "\\s*([^=]+[^\\s=])\\s+(\\w+)(\\s*=\\s*(.+))?;");
   std::vector<Option> fields;
-  for (const std::string& field :
-       std::vector<std::string>(absl::StrSplit(code, ';'))) {
+  std::string comment;
+  const std::string body = BodyOf(name);
+  for (const std::string& line : std::vector<std::string>(
+           absl::StrSplit(body, '\n', absl::SkipEmpty()))) {
     std::smatch match;
-    if (!std::regex_match(field, match, kField)) continue;
-    fields.push_back({.name = match[2],
-                      .type = match[1],
-                      .default_value = InWords(match[4])});
+    if (absl::StartsWith(line, "  //")) {
+      comment += line.substr(4);
+    } else if (std::regex_match(line, match, kField)) {
+      fields.push_back({.name = match[2],
+                        .type = match[1],
+                        .default_value = InWords(match[4]),
+                        .allowed = Find(comment, "Range: (\\[[^\\]]+\\])"),
+                        .flag = Find(comment, "Flag: (--[a-z-]+)"),
+                        .comment = comment});
+      comment.clear();
+    } else {
+      ADD_FAILURE() << "neither a comment nor a field: " << line;
+    }
   }
   EXPECT_FALSE(fields.empty()) << name;
   return fields;
+}
+
+std::vector<Option> AllFields() {
+  std::vector<Option> all;
+  for (const char* name :
+       {"CoordinatorOptions", "LeaseOptions", "ConsensusOptions",
+        "MembershipOptions", "CallerLimits", "SeedTiming", "LockOptions"}) {
+    for (Option& field : FieldsOf(name)) all.push_back(std::move(field));
+  }
+  return all;
 }
 
 // --- Ranges ------------------------------------------------------------------
@@ -297,38 +321,30 @@ TEST(ConfigurationPageTest, HasEachVariableOfTheEnvironment) {
   }
 }
 
-TEST(ConfigurationPageTest, HasEachFieldOfTheOptions) {
-  auto tables = TablesOfThePage();
-  for (const char* name :
-       {"CoordinatorOptions", "LeaseOptions", "ConsensusOptions",
-        "MembershipOptions", "CallerLimits", "SeedTiming", "LockOptions"}) {
-    EXPECT_THAT(LinesOf(tables[name]),
-                UnorderedElementsAreArray(LinesOf(FieldsOf(name))))
-        << name;
+TEST(OptionCommentsTest, EachFieldHasOne) {
+  for (const Option& field : AllFields()) {
+    EXPECT_FALSE(field.comment.empty()) << field.name;
   }
 }
 
-TEST(ConfigurationPageTest, HasTheRangesThatAreChecked) {
+TEST(OptionCommentsTest, HaveTheRangesThatAreChecked) {
   ASSERT_TRUE(Validate(Fitting()).ok()) << Validate(Fitting());
   std::map<std::string, Spoil> ranged = Ranged();
-  for (const auto& [heading, options] : TablesOfThePage()) {
-    if (heading == "The agent") continue;
-    for (const Option& option : options) {
-      if (!absl::StartsWith(option.allowed, "[")) continue;
-      const auto spoil = ranged.find(option.name);
-      ASSERT_NE(spoil, ranged.end()) << option.name;
-      for (const bool is_large : {false, true}) {
-        NodeOptions bad = Fitting();
-        spoil->second(bad, is_large);
-        EXPECT_THAT(std::string(Validate(bad).message()),
-                    HasSubstr(absl::StrCat("must be in ", option.allowed)))
-            << option.name;
-      }
-      ranged.erase(spoil);
+  for (const Option& field : AllFields()) {
+    if (field.allowed.empty()) continue;
+    const auto spoil = ranged.find(field.name);
+    ASSERT_NE(spoil, ranged.end()) << field.name;
+    for (const bool is_large : {false, true}) {
+      NodeOptions bad = Fitting();
+      spoil->second(bad, is_large);
+      EXPECT_THAT(std::string(Validate(bad).message()),
+                  HasSubstr(absl::StrCat("must be in ", field.allowed)))
+          << field.name;
     }
+    ranged.erase(spoil);
   }
   for (const auto& [name, spoil] : ranged) {
-    ADD_FAILURE() << "the page has no range of " << name;
+    ADD_FAILURE() << "the header has no range of " << name;
   }
 }
 
@@ -336,21 +352,22 @@ TEST(ConfigurationPageTest, FlagsAreAsTheirFields) {
   auto tables = TablesOfThePage();
   std::map<std::string, Option> flags;
   for (const Option& flag : tables["The agent"]) flags[flag.name] = flag;
-  for (const auto& [heading, options] : tables) {
-    for (const Option& option : options) {
-      if (option.flag.empty()) continue;
-      ASSERT_TRUE(flags.contains(option.flag)) << option.flag;
-      const Option& flag = flags[option.flag];
-      if (absl::StartsWith(option.allowed, "[")) {
-        EXPECT_EQ(flag.allowed, option.allowed) << option.flag;
-      }
-      // A flag without a value is off unless it is given.
-      if (option.type == "bool") continue;
-      if (!option.default_value.empty()) {
-        EXPECT_EQ(flag.default_value, option.default_value) << option.flag;
-      }
+  int compared = 0;
+  for (const Option& field : AllFields()) {
+    if (field.flag.empty()) continue;
+    ++compared;
+    ASSERT_TRUE(flags.contains(field.flag)) << field.flag;
+    const Option& flag = flags[field.flag];
+    if (!field.allowed.empty()) {
+      EXPECT_EQ(flag.allowed, field.allowed) << field.flag;
+    }
+    // A flag without a value is off unless it is given.
+    if (field.type == "bool") continue;
+    if (!field.default_value.empty()) {
+      EXPECT_EQ(flag.default_value, field.default_value) << field.flag;
     }
   }
+  EXPECT_GE(compared, 40);
 }
 
 }  // namespace
