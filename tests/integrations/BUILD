@@ -17,6 +17,9 @@ load("//tests:stages.bzl", "SECOND_STAGE")
         "//tests/tools/go:programs",
         "//tools/docs:http.md",
     ]),
-    ("postgresql_test", ["//tools/docs:fencing.md"]),
+    ("postgresql_test", [
+        "//tools/docs:guide.md",
+        "//tools/docs:guide-python.md",
+    ]),
     ("python_servers_test", ["application.py"]),
 ]]

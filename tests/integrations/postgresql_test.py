@@ -1,4 +1,4 @@
-"""The read-modify-write recipe of fencing.md, with a holder that is paused at each step."""
+"""The read-modify-write recipe of the guide, with a holder that is paused at each step."""
 
 import contextlib
 import glob
@@ -56,11 +56,11 @@ class ReadModifyWrite(ServiceTest):
         self.addCleanup(self.db.close)
         self.db.autocommit = True
         self.sql = self.db.cursor()
-        self.sql.execute(block_of("fencing", "token BIGINT"))
+        self.sql.execute(block_of("guide", "token BIGINT"))
 
     def deposit(self, amount, pause_after):
         """Returns when it is paused."""
-        program = block_of("fencing", "def deposit(") + DEPOSIT
+        program = block_of("guide-python", "def deposit(db") + DEPOSIT
         process = self.start(
             *[sys.executable, "-c", program, str(amount), str(pause_after)],
             environment={"DATABASE": self.database, "CACHALOT_AGENT": self.hub.socket},

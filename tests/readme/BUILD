@@ -22,44 +22,41 @@ genrule(
     cmd = "sed -n '/^```cpp$$/,/^```$$/p' $< | sed '1d;$$d' > $@",
 )
 
-# The same of the programs in tools/docs/cpp.md, which have functions and no main().
+# The same of the examples in the manual, which have functions and no main().
 [
     genrule(
         name = "%s_source" % program,
-        srcs = ["//tools/docs:cpp.md"],
+        srcs = ["//tools/docs:%s.md" % page],
         outs = ["%s.cc" % program],
         cmd = """
-      { echo '#include "tests/readme/keeping.h"';
+      { echo '#include "tests/readme/%s.h"';
         awk '/^```cpp$$/ { getline; if (/^\\/\\/ %s.cc$$/) found = 1 }
              found && /^```$$/ { exit }
              found' $<; } > $@
-    """ % program,
+    """ % (header, program),
     )
-    for program in [
-        "awaiting",
-        "keeping",
-        "upgrade",
-        "watching",
+    for page, header, program in [
+        ("cpp", "keeping", "awaiting"),
+        ("cpp", "keeping", "keeping"),
+        ("cpp", "keeping", "upgrade"),
+        ("cpp", "keeping", "watching"),
+        ("fencing", "fencing", "files"),
+        ("guide-cpp", "fencing", "fencing"),
+        ("guide-cpp", "keeping", "backup"),
+        ("guide-cpp", "keeping", "leading"),
     ]
 ]
 
-[
-    genrule(
-        name = "%s_source" % program,
-        srcs = ["//tools/docs:fencing.md"],
-        outs = ["%s.cc" % program],
-        cmd = """
-      { echo '#include "tests/readme/fencing.h"';
-        awk '/^```cpp$$/ { getline; if (/^\\/\\/ %s.cc$$/) found = 1 }
-             found && /^```$$/ { exit }
-             found' $<; } > $@
-    """ % program,
-    )
-    for program in [
-        "fencing",
-        "files",
-    ]
-]
+genrule(
+    name = "loss_source",
+    srcs = ["//tools/docs:guide-cpp.md"],
+    outs = ["loss.inc"],
+    # The directive makes its test one of the file that includes it.
+    cmd = """
+      { echo '#line 1 "tests/readme/keeping_test.cc"'
+        sed -n '/^.. loss_test.cc$$/,/^```$$/p' $< | sed '$$d'; } > $@
+    """,
+)
 
 # These see only the public headers.
 room_tests(
@@ -70,11 +67,14 @@ room_tests(
     ],
     helpers = [
         "awaiting.cc",
+        "backup.cc",
         "fencing.cc",
         "fencing.h",
         "files.cc",
         "keeping.cc",
         "keeping.h",
+        "leading.cc",
+        "loss.inc",
         "upgrade.cc",
         "watching.cc",
     ],
@@ -111,9 +111,9 @@ room_tests(
     helpers = ["log_example.inc"],
     data = [
         "//tools/docs:jobs.md",
-        "//tools/docs:quick-start.md",
+        "//tools/docs:guide.md",
+        "//tools/docs:guide-jobs.md",
         "//tools/docs:shell.md",
-        "//tools/docs:fencing.md",
     ],
     options = {
         "configuration_page_test": {"tags": ["external"]},

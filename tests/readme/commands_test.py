@@ -21,15 +21,16 @@ from tests.readme.machines import PATIENCE_S, PREFIX, call, network
 # Other tests run every `sh` block of these pages.
 ELSEWHERE = {
     "kubernetes": "tests/tools/install/kubernetes_test.sh",
-    "fencing": "//tests/readme:page_test",
     "jobs": "//tests/readme:page_test",
-    "quick-start": "//tests/readme:page_test",
+    "guide": "//tests/readme:page_test",
+    "guide-jobs": "//tests/readme:page_test",
     "shell": "//tests/readme:page_test",
     "go": "//tests/tools/go:go_test",
+    "guide-go": "//tests/tools/go:go_test",
 }
 
 # //tests/services starts these two servers with the Python service.
-SERVERS = blocks.find("python", "gunicorn --config")
+SERVERS = blocks.find("guide-python", "gunicorn --config")
 
 # The programs that stand_in.sh replaces, why, and what it does instead.
 STAND_INS = {
@@ -45,10 +46,10 @@ STAND_INS = {
 # The blocks that have no effect without those programs. They are run only with the stand-ins.
 NOT_RUN = [
     ("top", "//tools:demo", "tools/bazel"),
-    ("quick-start", "//tools:time_lock", "tools/bazel"),
+    ("concepts", "//tools:time_lock", "tools/bazel"),
     ("installation", "--prefix=/usr/local", "tools/bazel"),
     ("installation", "cachalot-conda", "tools/bazel"),
-    ("installation", "//tools:release", "tools/bazel"),
+    ("guide", "//tools:release", "tools/bazel"),
     ("installation", "build_arm64.sh", "tools/release/build_arm64.sh"),
     ("installation", "docker compose up", "docker"),
     ("kubernetes", "docker push", "docker"),
@@ -121,23 +122,23 @@ def end(process, how=signal.SIGTERM):
 
 
 def packaged_cluster():
-    """Steps 1 to 4 of the deployment page."""
+    """The guide's three agents."""
     machines = checkouts(*NAMES)
     for machine in machines:
-        machine.run(script("deployment", "apt install"))
-    machines[0].run(script("deployment", "cert ca"))
+        machine.run(script("guide-cluster", "apt install"))
+    machines[0].run(script("guide-cluster", "cert ca"))
     copy("pki", machines[0], machines[1:])
     for machine in machines:
-        machine.run(as_on(machine, script("deployment", "install -m")))
+        machine.run(as_on(machine, script("guide-cluster", "install -m")))
         config = machine.path("/etc/cachalot/cachalot.toml")
         rest = re.sub(r"(?m)^(bind|join) = .*\n", "", config.read_text())
-        config.write_text(rest + as_on(machine, block("deployment", "founders =").text))
-        machine.run(script("deployment", "systemctl enable"))
+        config.write_text(rest + as_on(machine, block("guide-cluster", "founders =").text))
+        machine.run(script("guide-cluster", "systemctl enable"))
     machines[0].await_true("the agent", lambda: machines[0].ask("status").get("name"))
-    machines[0].run(script("deployment", "cachalot init").rstrip() + " --timeout 50s")
+    machines[0].run(script("guide-cluster", "cachalot init").rstrip() + " --timeout 50s")
     for machine in machines:
         machine.await_ready(failures=1)
-        machine.run(script("deployment", "cachalot status"))
+        machine.run(script("guide-cluster", "grep voters"))
         assert "is valid" in machine.run(script("configuration", "--check-config"))
     return machines
 
@@ -145,12 +146,10 @@ def packaged_cluster():
 def jobs_survive_a_rolling_restart():
     machines = packaged_cluster()
     first = machines[0]
-    first.run(script("deployment", "* root ").split(maxsplit=6)[6])
-    assert first.path("backed-up").read_text() == "backup\n"
     assert first.run(script("deployment", "docker run")) == "holding the lock\n"
 
-    first.write("old.crontab", block("scheduled-jobs", "send-invoices --due\n30").text)
-    listing = block("scheduled-jobs", "--add-names")
+    first.write("old.crontab", block("guide-jobs", "send-invoices --due\n30").text)
+    listing = block("guide-jobs", "--add-names")
     names = [[line.split()[:1] for line in table.splitlines() if not line.startswith("$")]
              for table in (first.run(listing.script()), listing.text)]
     assert names[0] == names[1], names
@@ -163,9 +162,26 @@ def jobs_survive_a_rolling_restart():
     lock = first.await_true("one runner and two waiters", lambda: [
         lock for lock in holders(first).values() if lock["waiters"] == 2])[0]
     for machine in machines:
-        machine.run(script("maintenance", "systemctl restart"))
-    first.run(script("upgrades", "upgrade hold"))
+        machine.run(script("guide-cluster", "systemctl restart"))
+    first.run(script("former-releases", "upgrade hold"))
     assert holders(first)["cron/backup"]["token"] == lock["token"]
+
+
+def services_connect_and_prometheus_scrapes():
+    machines = packaged_cluster()
+    first = machines[0]
+    for machine in machines:
+        config = machine.path("/etc/cachalot/cachalot.toml")
+        config.write_text(config.read_text() + block("guide-cluster", "no-page").text)
+        machine.run(script("guide-cluster", "systemctl restart"))
+    first.run(script("guide-cluster", "cert client") + "\nmkdir /etc/web; mv web-pki /etc/web/pki")
+    assert first.run(script("guide-cluster", "CACHALOT_CLIENT_CERT")) == "holding the lock\n"
+    first.run(script("guide-cluster", "cachalot why"))
+    targets = json.loads(re.search(r"targets: (.*)", block("guide-cluster", "rule_files").text)[1])
+    assert len(targets) == len(machines)
+    for target in targets:
+        first.await_true(f"the metrics of {target}", lambda: "\ncachalot_ready 1\n" in first.run(
+            f"curl --silent http://{target}/metrics", code=None))
 
 
 def a_survivor_recovers():
@@ -185,7 +201,7 @@ def a_backup_is_restored():
     machines = packaged_cluster()
     first = machines[0]
     first.run("cachalot run page -- cachalot value page --set 17 --stay")
-    first.run(script("storage", "snapshot save"))
+    first.run(script("guide-cluster", "snapshot save"))
     before = first.ask("status")
     copy("/var/backups", first, machines[1:])
     for machine in machines:
@@ -233,12 +249,13 @@ def a_first_lock():
     machine.environment.update(
         REPOSITORY_URL=machine.path("repository").as_uri(), PIP_TARGET="packages",
         PIP_NO_INDEX="1", PIP_NO_BUILD_ISOLATION="0", PYTHONPATH="packages")
-    machine.run(script("python", "pip install"))
-    machine.write("report.py", "def write_report(token): print(token)\n"
-                  + block("python", '"nightly-report", ttl=30').text)
-    assert int(machine.run("python3 report.py")) > int(token)
     machine.write("first.py", block("top", "import cachalot").text)
+    machine.run(script("python", "pip install"))
     assert int(machine.run("python3 first.py").split()[-1]) > int(token)
+    machine.run("rm -r packages; pip wheel --wheel-dir cachalot-release repository/tools/python")
+    machine.run(script("guide-python", "pip install"))
+    machine.write("report.py", block("guide-python", '"nightly-report", ttl=30').text)
+    assert int(machine.run("python3 report.py").split()[-1]) > int(token)
 
     machine.start("cachalot agent --name second --bind localhost:7950 --join localhost:7946")
     machine.await_true("an agent at the default socket of its port",
@@ -249,15 +266,16 @@ def a_first_lock():
         machine.run(script(page, words))
 
 
-def the_quick_start():
+def a_cluster_on_one_machine():
     machine, = checkouts("laptop")
-    development = machine.start(script("quick-start", "agent --dev"))
-    machine.await_ready()
+    development = machine.start(script("guide", "agent --dev") + "\ntouch ready; wait")
+    machine.await_true("the end of the wait", machine.path("ready").exists)
+    machine.run("cachalot run hello --wait 0s -- true")
     end(development)
     machine.await_true("the end of the agent", lambda: not sockets_in(machine))
 
     first, *_ = [machine.start(command)
-                 for command in block("quick-start", "localhost:7948").commands()]
+                 for command in block("concepts", "localhost:7948").commands()]
     for port in [7946, 7947, 7948]:
         machine.await_ready(failures=1, options=f"--port {port}")
     end(first, signal.SIGKILL)
@@ -268,9 +286,10 @@ def a_release_is_used():
     machine, = network("laptop")
     # An archive with the name and the program of the real one.
     name = f"cachalot-{machine.run('cachalot --version').split()[1]}-linux-amd64"
-    machine.run(f"mkdir {name}; ln -s {PREFIX}/bin/cachalot {name}; "
+    machine.run(f"mkdir cachalot-release; cd cachalot-release; mkdir {name}; "
+                f"ln -s {PREFIX}/bin/cachalot {name}; "
                 f"tar -czf {name}.tar.gz --remove-files {name}; sha256sum {name}.* > SHA256SUMS")
-    machine.run(script("installation", "tar -xzf") + f"\ntest -x {name}/cachalot")
+    machine.run(script("guide", "tar -xzf") + f"\ntest -x {name}/cachalot")
 
     machine.run(script("installation", "docker load"))
     machine.await_true("the container's agent",
@@ -286,7 +305,7 @@ def a_scheduled_job_is_managed():
     def await_job(what, holds):
         machine.await_true(what, lambda: any(map(holds, machine.ask("jobs --all")["jobs"])))
 
-    machine.run(script("jobs", "--time-limit"))
+    machine.run(script("guide-jobs", "--time-limit"))
     assert machine.path("backed-up").read_text() == "backup\n"
 
     runner = machine.start(script("scheduled-jobs", "cachalot cron backup"))
@@ -294,8 +313,8 @@ def a_scheduled_job_is_managed():
     machine.run(script("scheduled-jobs", "jobs trigger"))
     await_job("a successful run", lambda job: job["last_success"])
     assert machine.path("backed-up").read_text() == "cron/backup\n"
-    for command in ["$ cachalot jobs\n", "$ cachalot jobs history"]:
-        listing = block("scheduled-jobs", command)
+    for listing in [block("guide-jobs", "$ cachalot jobs\n"),
+                    block("scheduled-jobs", "$ cachalot jobs history")]:
         columns = listing.text.splitlines()[1].split()
         assert machine.run(listing.script()).splitlines()[0].split() == columns
 
@@ -319,6 +338,8 @@ def programs_link():
     machine.start("cachalot agent --bind localhost:7946 --join localhost:7946")
     machine.await_ready()
     assert int(machine.run("./a.out").split()[-1]) > int(machine.ask("status")["token_base"])
+    machine.write("first.cc", block("guide-cpp", "kDefaultAgent").text)
+    assert machine.run(script("guide-cpp", "g++ first.cc")).startswith("writing with token ")
     assert holders(machine) == {}
 
 
@@ -367,7 +388,8 @@ STORIES = [
     a_survivor_recovers,
     a_backup_is_restored,
     a_remote_client_and_its_record,
-    the_quick_start,
+    services_connect_and_prometheus_scrapes,
+    a_cluster_on_one_machine,
     programs_link,
     a_first_lock,
     a_release_is_used,

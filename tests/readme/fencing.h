@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "cachalot/coordinator.h"
 
-// The store of tools/docs/fencing.md.
+// The store of tools/docs/guide-cpp.md.
 class Account {
  public:
   // Errors: FailedPrecondition (a higher token has been seen).
@@ -31,7 +31,7 @@ class Account {
 
 absl::Status ReplaceFile(const std::string& path, const std::string& text);
 
-// The functions of the page.
+// The functions of that page and of tools/docs/fencing.md.
 absl::Status SetBalance(cachalot::Coordinator& coordinator, Account& account,
                         int64_t balance);
 absl::Status SaveReport(const cachalot::HeldLock& lock,

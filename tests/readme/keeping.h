@@ -10,7 +10,7 @@
 #include "cachalot/await.h"
 #include "cachalot/coordinator.h"
 
-// The functions of tools/docs/cpp.md.
+// The functions of tools/docs/guide-cpp.md and tools/docs/cpp.md.
 absl::Status BackUpOnce(cachalot::Coordinator& coordinator);
 absl::StatusOr<cachalot::HeldLock> KeepShard(cachalot::Coordinator& coordinator,
                                              std::stop_token shutdown);
@@ -36,7 +36,7 @@ struct Task {
 };
 Task RefreshAll(const cachalot::AwaitingCoordinator& cluster);
 void Refresh(cachalot::FencingToken token);
-void BackUp(std::stop_token stop);
+void BackUp(int part);
 void Schedule(cachalot::FencingToken token, std::stop_token stop);
 
 #endif  // TESTS_README_KEEPING_H_

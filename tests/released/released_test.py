@@ -69,8 +69,12 @@ class Sources(ReleasedTest):
             "tools/node/package-lock.json": npm,
             "tools/java/pom.xml": "<version>",
             "tools/docs/deployment.md": artifact,
+            "tools/docs/guide.md": artifact,
+            "tools/docs/guide-cluster.md": artifact,
+            "tools/docs/guide-java.md": f"(?:{artifact}|<version>)",
+            "tools/docs/guide-node.md": artifact,
             "tools/docs/installation.md": artifact,
-            "tools/docs/java.md": f"(?:{artifact}|<version>)",
+            "tools/docs/java.md": artifact,
             "tools/docs/kubernetes.md": artifact,
             "tools/docs/node.md": artifact,
         }.items():

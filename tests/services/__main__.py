@@ -67,6 +67,9 @@ def check(program, folder, deployment, chosen_events):
 
 
 def page_failures(sources):
+    guide = (deployments.TOP / "tools/docs/guide.md").read_text()
+    if f"```python\n{(deployments.SERVICES / 'store.py').read_text()}```" not in guide:
+        yield "guide.md does not show store.py"
     for page, file in deployments.PAGES.items():
         if (source := deployments.SERVICES / file) in sources:
             text = (deployments.TOP / "tools/docs" / page).read_text()

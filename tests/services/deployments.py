@@ -15,11 +15,11 @@ from tests.services import stubborn
 TOP = pathlib.Path.cwd()
 SERVICES, HERE = TOP / "tools/examples/service", TOP / "tests/services"
 PAGES = {
-    "python.md": "service.py",
-    "go.md": "service.go",
-    "node.md": "service.mjs",
-    "java.md": "Service.java",
-    "cpp.md": "service.cc",
+    "guide-python.md": "service.py",
+    "guide-go.md": "service.go",
+    "guide-node.md": "service.mjs",
+    "guide-java.md": "Service.java",
+    "guide-cpp.md": "service.cc",
 }
 BUILD_TIMEOUT_S = 900
 GUNICORN_OPTIONS = "--config service.py --workers 2 --threads 8 service:wsgi"

@@ -27,7 +27,7 @@ def answer(port):
 
 class ReloadTest(unittest.TestCase):
     def test_the_page_shows_the_command_of_the_tests(self):
-        page = (deployments.TOP / "tools/docs/python.md").read_text()
+        page = (deployments.TOP / "tools/docs/guide-python.md").read_text()
         self.assertIn(f"gunicorn {deployments.GUNICORN_OPTIONS}", page.splitlines())
 
     def test_sighup_deploys_the_new_code(self):

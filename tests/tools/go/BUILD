@@ -17,6 +17,7 @@ sh_test(
         "go_cache.tar",
         "//tools:cachalot",
         "//tools/docs:go.md",
+        "//tools/docs:guide-go.md",
         "//tools/go",
     ],
     tags = ["uninstrumented"],

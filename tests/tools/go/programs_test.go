@@ -104,13 +104,25 @@ func TestCountersDoNotOverlapWhileAgentsFail(t *testing.T) {
 	}
 }
 
-// Runs the program of the manual outside the tree, after each way of installing.
+// The imports that the guide's examples omit.
+const guideImports = `package main
+
+import ("context"; "database/sql"; "errors"; "os/signal"; "syscall"; "testing"; "time"; "example.com/cachalot")
+`
+
+// Runs the guide's program outside the tree, after each way of installing, and then its test.
 func TestTheManualWorksAsWritten(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(tree + "/tools/docs/go.md")
+	guide, err := os.ReadFile(tree + "/tools/docs/guide-go.md")
 	must(t, err)
-	source := regexp.MustCompile("(?s)```go\n(.*?)```").FindSubmatch(page)[1]
-	installations := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllSubmatch(page, -1)
+	reference, err := os.ReadFile(tree + "/tools/docs/go.md")
+	must(t, err)
+	examples := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllSubmatch(guide, -1)
+	source, functions := examples[0][1], guideImports
+	for _, example := range examples[1 : len(examples)-1] { // the service has a test of its own
+		functions += string(example[1])
+	}
+	installations := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllSubmatch(append(guide, reference...), -1)
 	expect(t, len(installations), 2)
 
 	home, socket := t.TempDir(), startCluster(t, 1).agents[0].socket
@@ -131,11 +143,18 @@ func TestTheManualWorksAsWritten(t *testing.T) {
 		git init -q
 		git add .
 		git -c user.name=test -c user.email=test@example.com commit -q -m test`)
-	for _, installation := range installations {
+	for i, installation := range installations {
 		folder := t.TempDir()
 		must(t, os.WriteFile(folder+"/main.go", source, 0o644))
 		said := shell(folder, "go mod init report\n"+string(installation[1])+"go build\nexec ./report")
 		if !regexp.MustCompile(`writing with token \d+\n`).MatchString(said) {
+			t.Fatal(said)
+		}
+		if i > 0 {
+			continue
+		}
+		must(t, os.WriteFile(folder+"/guide_test.go", []byte(functions), 0o644))
+		if said := shell(folder, "go test -vet=off -v"); !strings.Contains(said, "--- PASS: TestALoss") {
 			t.Fatal(said)
 		}
 	}

@@ -8,6 +8,7 @@ load("//tests:stages.bzl", "ALONE", "SECOND_STAGE")
     args = [part],
     data = glob(["**/*.java"]) + data + [
         "//tools:cachalot",
+        "//tools/docs:guide-java.md",
         "//tools/docs:java.md",
         "//tools/java",
     ],

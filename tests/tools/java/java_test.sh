@@ -17,7 +17,7 @@ trap clean_up EXIT
 
 export HOME=$work PYTHONDONTWRITEBYTECODE=1
 unset "${!CACHALOT_@}"
-readonly here=tests/tools/java manual=tools/docs/java.md
+readonly here=tests/tools/java guide=tools/docs/guide-java.md reference=tools/docs/java.md
 readonly java=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
 
 # debian_jars NAME...: prints a class path.
@@ -39,7 +39,7 @@ extract_examples() {
     inside && $0 == "```" { inside = 0; printf "%s", text > (folder "/" name ".java") }
     inside { text = text $0 "\n" }
     inside && /^(public )?(class|record) / { name = $($1 == "public" ? 3 : 2); sub(/\(.*/, "", name) }
-  ' "$manual"
+  ' "$guide" "$reference"
 }
 
 test_lint() {
@@ -94,7 +94,7 @@ test_maven() {
   <modelVersion>4.0.0</modelVersion>
   <groupId>example</groupId><artifactId>first</artifactId><version>1</version>
   <properties><maven.compiler.release>17</maven.compiler.release></properties>
-  <dependencies>$(sed -n '/^<dependency>/,/^<\/dependency>/p' "$manual")</dependencies>
+  <dependencies>$(sed -n '/^<dependency>/,/^<\/dependency>/p' "$guide")</dependencies>
 </project>
 EOF
   cd "$work"

@@ -9,6 +9,7 @@ sh_test(
         "//tests/conformance:suite",
         "//tests/conformance/adapters/cpp:adapter",
         "//tests/e2e/clients:node/counter.ts",
+        "//tools/docs:guide-node.md",
         "//tools/docs:node.md",
         "//tools/examples/service:sources",
         "//tools/node",

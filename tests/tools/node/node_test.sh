@@ -74,7 +74,7 @@ cd "$work/project"
 echo '{"private": true}' >package.json
 npm install --offline "$work"/cachalot-*.tgz
 awk '/^```/ { file = $0 == "```ts" ? "example" ++count ".mts" : ""; next } file { print >file }' \
-  "$top/tools/docs/node.md"
+  "$top"/tools/docs/{guide-node,node}.md
 printf '%s\n' 'import { Cluster } from "cachalot/testing";' \
   'new Cluster().withLock("key", {}, (lock) => console.log(lock.key));' >required.cts
 "$work/package/node_modules/.bin/tsc" --strict --target es2022 --lib es2022 --module nodenext \
@@ -82,9 +82,22 @@ printf '%s\n' 'import { Cluster } from "cachalot/testing";' \
 wait "$lint"
 # Deleting thousands of files is slow, so it runs beside the tests.
 rm -rf "$work/package" "$work/cache" &
+export CACHALOT_AGENT=$sockets/agent.sock
 for example in example*.mjs; do
-  CACHALOT_AGENT=$sockets/agent.sock timeout 30 node "$example"
+  if grep -q SIGTERM "$example"; then
+    # A leader runs until its signal, which follows its first line.
+    exec {output}< <(exec timeout 30 node "$example")
+    read -r -u "$output" line
+    kill "$!"
+    wait "$!"
+    echo "$line"
+  else
+    timeout 30 node "$example"
+  fi
 done | tee examples.log
+unset CACHALOT_AGENT
+grep '^writing with token' examples.log
+grep '^tick with token' examples.log
 grep '^run 1 has the fencing token' examples.log
 timeout 30 node required.cjs | grep '^key$'
 

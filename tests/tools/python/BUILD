@@ -27,6 +27,7 @@
     ("scale_test", "scale_test.py", []),
     ("misuse_test", "misuse_test.py", []),
     ("package_test", "package_test.py", [
+        "//tools/docs:guide-python.md",
         "//tools/docs:python.md",
         "//tools/python:pyproject.toml",
     ]),

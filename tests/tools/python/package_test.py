@@ -67,22 +67,31 @@ class Installed(AgentTest):
             said = self.run_here(sys.executable, "-c", USE, PYTHONPATH=self.folder / target)
             self.assertEqual(said, f"{target} True True\n{version} {version}\n")
 
-    def test_the_examples_of_the_manual_run(self):
-        page = pathlib.Path("tools/docs/python.md").read_text()
+    def run_examples(self, name, ending=""):
+        """Returns the first word of each line that the examples of a page print."""
+        page = pathlib.Path(f"tools/docs/{name}.md").read_text()
         # The service needs a server, and has a test of its own.
-        page = re.sub(r"^## A complete service\n.*?^## ", "", page, flags=re.M | re.S)
+        page = page.partition("\n## A complete service\n")[0]
         examples = "".join(re.findall(r"^```python\n(.*?)^```", page, re.M | re.S))
         examples = examples.replace("10.0.0.7:7946", "127.0.0.1:0")
         examples = examples.replace("10.0.0.1:7946", self.agent.address)
         said = self.run_here(
-            *[sys.executable, "-B", "-c", STAND_INS + examples],
+            *[sys.executable, "-B", "-c", STAND_INS + examples + ending],
             PYTHONPATH=os.path.abspath("tools/python"),
             CACHALOT_LIBRARY=os.environ["CACHALOT_LIBRARY"],
         )
+        return " ".join(re.findall(r"^\W?(\w+)", said, re.M))
+
+    def test_the_examples_of_the_guide_run(self):
         self.assertEqual(
-            " ".join(re.findall(r"^\W?(\w+)", said, re.M)),
-            "wrote wrote Holder granted value released wrote wrote sent LockState scheduled "
-            "wrote wrote",
+            self.run_examples("guide-python", "unittest.main(defaultTest='ExportTest')"),
+            "writing depositing scheduled",
+        )
+
+    def test_the_examples_of_the_reference_run(self):
+        self.assertEqual(
+            self.run_examples("python"),
+            "wrote Holder granted value released wrote wrote sent LockState wrote wrote",
         )
 
 

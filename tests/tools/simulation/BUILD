@@ -17,7 +17,7 @@ genrule(
 # The functions of the manual's service that take locks.
 genrule(
     name = "service_source",
-    srcs = ["//tools/docs:cpp.md"],
+    srcs = ["//tools/docs:guide-cpp.md"],
     outs = ["service.inc"],
     cmd = "sed -n '/^.. Returns the HTTP status/,/^void ExitUnlessOk/p' $< | sed '$$d' > $@",
 )

@@ -1,4 +1,4 @@
-// The example of simulation.md, and the service of cpp.md.
+// The example of simulation.md, and the service of guide-cpp.md.
 
 #include <algorithm>
 #include <chrono>
