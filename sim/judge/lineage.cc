@@ -59,7 +59,7 @@ void Lineage::Stepped(const World& world, HostId host, const Event& event,
         node.identity().quarantine > absl::ZeroDuration();
     for (const auto& [other, known] : clusters_) {
       // Founders that know nothing of it bootstrap beside it, not after it
-      // (tools/docs/fencing.md, "When tokens increase").
+      // (tools/docs/guarantees.md, "Increasing tokens").
       if (is_newcomer && world.now() < known.last_grant + absl::Seconds(2))
         continue;
       // A cluster that has merged was never alone, and so promised nothing.
