@@ -9,6 +9,6 @@ install -D -m 644 -t "$1" tools/docs/*.{md,svg,png} tools/agent/http/openapi.yam
   tools/install/{compose,kubernetes}.yaml tools/install/debian/cachalot{.service,.toml,-crontab.service} \
   tools/agent/monitor/{alerts.yaml,dashboard.json}
 # shellcheck disable=SC2016 # the backticks are Markdown
-sed -i -E 's%\]\(\.\./(http|install/debian|install|monitor)/%](%g
+sed -i -E 's%\]\(\.\./(agent/http|agent/monitor|install/debian|install)/%](%g
   s%\[([^]]*)\]\(\.\./\.\./([^)#]*)[^)]*\)%\1 (`\2` in the source)%g
   s%\[([^]]*)\]\(\.\./([^)#]*)[^)]*\)%\1 (`tools/\2` in the source)%g' "$1"/*.md
