@@ -10,6 +10,7 @@ import re
 CPP, COMMANDS, PYTHON, GO, NODE, JAVA = "C++", "commands", "Python", "Go", "Node.js", "Java"
 CLIENTS = CPP, COMMANDS, PYTHON, GO, NODE, JAVA
 CONTRACT, MANUAL = "tests/conformance/contract.md", "tools/docs/clients.md"
+SUITE = "tests/conformance/README.md"
 
 # `feature` is what a rule or a judge asks for, and `clients` do without it. `sentence` permits
 # that, and stands in `page`. It may be the label of a row, which says "yes" for the other clients.
@@ -58,20 +59,20 @@ EXEMPTIONS = [Exemption(*each) for each in [
 
     # Choices that the contract leaves. The other clients are held to the one that they have made.
     ("early", {CPP, COMMANDS, PYTHON}, CONTRACT,
-     "Tell the application to stop by the deadline, and at most a tenth of the confirmation"),
+     "Tell the application to stop by the deadline, and at most a tenth of the validity"),
     ("last-write", {CPP, COMMANDS, PYTHON, GO}, MANUAL,
      "Only Node.js and Java accept a holder's write after the close."),
-    ("renews-by-promise", {CPP}, MANUAL,
+    ("renews-by-promise", {CPP}, SUITE,
      "The C++ library extends a long lease after a quarter of it, and only confirms it in between"),
     ("repeats-renewals", {CPP, COMMANDS, PYTHON, GO, JAVA}, CONTRACT,
-     "The last two apply only if your list has another agent or address"),
+     "The last two rows apply only if your list has another agent or address"),
     ("successor", {CPP, COMMANDS, NODE, JAVA}, CONTRACT,
      "After an unknown copy, 409 counts as a success."),
     ("impatient", {CPP, COMMANDS, GO}, CONTRACT,
      "A client that has never reached an agent may fail any wait after the timeout"),
     ("batches", {CPP, COMMANDS, JAVA}, CONTRACT,
      "Renew when a quarter of the latest `valid_ms` has passed."),
-    ("follows-hold", {PYTHON, GO, NODE}, MANUAL,
+    ("follows-hold", {PYTHON, GO, NODE}, SUITE,
      "Only Java follows a revocation while a release waits for the end of a minimum hold"),
 
     # What an adapter cannot reach. The test cluster of C++ is a real member.
@@ -79,17 +80,17 @@ EXEMPTIONS = [Exemption(*each) for each in [
     ("double", {CPP, COMMANDS}, CONTRACT, _ONLY_LIBRARIES),
 
     # What a core adapter cannot reach. The rules for processes check a close and certificates.
-    ("core-close", {CPP, COMMANDS}, MANUAL, _OUTSIDE_THE_CORE),
-    ("distrust", {CPP, COMMANDS}, MANUAL, _OUTSIDE_THE_CORE),
-    ("manual", {CPP, COMMANDS}, MANUAL, _OUTSIDE_THE_CORE),
-    ("progress", {CPP}, MANUAL, _OUTSIDE_THE_CORE),
-    ("ready", {CPP, COMMANDS, NODE, JAVA}, MANUAL, _DRIVER),
-    ("idle", {CPP, COMMANDS, NODE, JAVA}, MANUAL, _DRIVER),
-    ("settled", {CPP, COMMANDS, GO, NODE, JAVA}, MANUAL, _DRIVER),
-    ("outages", {CPP, COMMANDS, PYTHON, NODE, JAVA}, MANUAL, _DRIVER),
-    ("log", {CPP, COMMANDS, PYTHON, GO, NODE}, MANUAL, _DRIVER),
-    ("late-events", {CPP, COMMANDS}, MANUAL, _DRIVER),
-    ("footprint", {CPP, COMMANDS}, MANUAL, _DRIVER),
+    ("core-close", {CPP, COMMANDS}, SUITE, _OUTSIDE_THE_CORE),
+    ("distrust", {CPP, COMMANDS}, SUITE, _OUTSIDE_THE_CORE),
+    ("manual", {CPP, COMMANDS}, SUITE, _OUTSIDE_THE_CORE),
+    ("progress", {CPP}, SUITE, _OUTSIDE_THE_CORE),
+    ("ready", {CPP, COMMANDS, NODE, JAVA}, SUITE, _DRIVER),
+    ("idle", {CPP, COMMANDS, NODE, JAVA}, SUITE, _DRIVER),
+    ("settled", {CPP, COMMANDS, GO, NODE, JAVA}, SUITE, _DRIVER),
+    ("outages", {CPP, COMMANDS, PYTHON, NODE, JAVA}, SUITE, _DRIVER),
+    ("log", {CPP, COMMANDS, PYTHON, GO, NODE}, SUITE, _DRIVER),
+    ("late-events", {CPP, COMMANDS}, SUITE, _DRIVER),
+    ("footprint", {CPP, COMMANDS}, SUITE, _DRIVER),
 ]]
 FEATURES = {each.feature for each in EXEMPTIONS}
 
