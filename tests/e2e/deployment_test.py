@@ -355,7 +355,7 @@ class BrowserTest(unittest.TestCase):
         cachalot("value", key, "--owner", "backup", "--set", "a secret", PODS[1].local)
         with start("lock", key, "--owner", "report", PODS[2].local):
             self.await_text("locks", key)
-            self.await_text("waits", "cachalot-2 for report")
+            self.await_text("waits", "report backup")
             self.press("/", "page/")
             eventually(lambda: "long/" not in self.text("locks"))
             self.press(Keys.TAB, Keys.ENTER)

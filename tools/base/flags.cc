@@ -50,6 +50,11 @@ std::string Describe(const CLI::App& app, const CLI::ParseError& error) {
       return absl::StrReplaceAll(text,
                                  {{"Could not convert", "invalid value"}});
     case CLI::ExitCodes::RequiredError:
+      // As in `crontab -l`, where the user has not forgotten the file.
+      for (const std::string& word : app.remaining(/*recurse=*/true)) {
+        if (word != "--" && absl::StartsWith(word, "-"))
+          return DescribeExtra({word});
+      }
       if (text[0] == '-' || text.find(' ') != text.find(" is required"))
         return text;  // not an operand
       return absl::StrCat(
@@ -114,11 +119,12 @@ CLI::Option* AddDuration(CLI::App& app, const std::string& name,
 }
 
 ExitCode EndParsing(const CLI::App& app, const CLI::ParseError& error,
-                    absl::string_view program) {
+                    absl::string_view program, absl::string_view first_word) {
   if (error.get_exit_code() != 0) {
     std::string command(program);
-    for (const CLI::App* chosen : app.get_subcommands()) {
-      absl::StrAppend(&command, " ", chosen->get_name());
+    for (const CLI::App* each : app.get_subcommands({})) {
+      if (each->parsed() || each->get_name() == first_word)
+        absl::StrAppend(&command, " ", each->get_name());
     }
     return Fail(program, absl::InvalidArgumentError(
                              absl::StrCat(Describe(app, error), "\nRun `",

@@ -86,9 +86,11 @@ CLI::Option& AddChoice(CLI::App& command, const std::string& flag, Value& value,
 // What a program does when parsing has ended early: writes the help or the
 // version that was asked for to standard output, or what is wrong with the
 // command line to standard error. How the program ends: kOk, kInvalid, or
-// kOutput if not all was written.
+// kOutput if not all was written. An error points to the help of the command
+// that was parsed, or else of the one that `first_word` names.
 ExitCode EndParsing(const CLI::App& app, const CLI::ParseError& error,
-                    absl::string_view program);
+                    absl::string_view program,
+                    absl::string_view first_word = "");
 
 }  // namespace cachalot::tools
 

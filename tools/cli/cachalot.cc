@@ -600,7 +600,8 @@ int Main(int argc, char** argv) {
   try {
     ParseArguments(app, {argv + 1, argv + argc});
   } catch (const CLI::ParseError& error) {
-    const ExitCode code = EndParsing(app, error, kProgram);
+    const ExitCode code =
+        EndParsing(app, error, kProgram, argc > 1 ? argv[1] : "");
     const bool has_extras =
         error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError);
     if (has_extras && app.got_subcommand("run") &&

@@ -142,6 +142,8 @@ class HelpTest(CommandLineTest):
             ("status --json=x", "invalid value: --json = x"),
             ("lock", "missing argument: key"),
             ("agent --bind foo", '--bind "foo": no port'),
+            ("crontab -l", "unknown option -l"),
+            ("locks --prefx a", "Run `cachalot locks --help`"),
             ("cert ca extra", '"extra"'),
             ("snapshot save f extra", '"extra"'),
             ("snapshot show f --tokens-only", "--tokens-only is for save"),
@@ -166,6 +168,20 @@ class StatusTest(CommandLineTest):
         late = self.cachalot("status", "--wait", "200ms")
         self.assertEqual(late.returncode, 4)
         self.assertIn("not ready to grant locks within 200ms", late.stderr)
+
+    def test_top_begins_with_a_lost_quorum(self):
+        def start(name, join=None):
+            flags = ["--data-dir", self.folder / name, "--promote-after", "100ms"]
+            return self.enterContext(Agent(PROGRAM, self.folder, name, *flags, join=join))
+
+        first = start("a")
+        first.await_grants()
+        others = [start(name, first) for name in "bc"]
+        await_true("three voters", lambda: "tolerates 1" in self.output("status"))
+        self.assertNotIn("problem: ", self.output("top"))
+        for agent in others:
+            agent.end()
+        await_true("the report", lambda: "\nproblem: the quorum is lost" in self.output("top"))
 
 
 class ConfigurationTest(CommandLineTest):
@@ -357,6 +373,10 @@ class AgentTest(CommandLineTest):
                 self.output("top", "--agent", agent.socket),
                 r"(?s)\nbroken .*\nz/first [^\n]*deploy.*\ny/second .*\nMEMBER .*\naccount/0 ",
             )
+
+    def test_a_backup_names_its_missing_directory(self):
+        said = self.cachalot("snapshot", "save", "typo/locks").stderr
+        self.assertIn("the directory typo does not exist", said)
 
     def test_q_ends_top(self):
         skip_without(self, "terminal")

@@ -123,17 +123,18 @@ groups:
           action: "The logs have them as lock_lost and lock_revoked. Run `cachalot why KEY`."
       - alert: CachalotLongWait
         # Every voter reports every lock. Exclude a key with {key!~"PATTERN"}.
+        # Agents with --no-page report only the longest, and not its key.
         expr: min by (job, key) (cachalot_lock_wait_seconds) > 600
         labels: {severity: warning}
         annotations:
-          summary: "A client has waited for the lock {{ $labels.key }} for over ten minutes"
-          action: "`cachalot top` and `cachalot why KEY` name the holder. If it hangs, end it, or run `cachalot release KEY --force`."
+          summary: "A client has waited for a lock for over ten minutes{{ with $labels.key }}: {{ . }}{{ end }}"
+          action: "`cachalot top` begins with that lock and its holder. If the holder hangs, end it, or run `cachalot release KEY --force`."
       - alert: CachalotLongHold
         expr: min by (job, key) (cachalot_lock_hold_seconds) > 6 * 3600
         labels: {severity: info}
         annotations:
-          summary: "The lock {{ $labels.key }} has been held for over six hours"
-          action: "`cachalot why KEY` names the holder. If it hangs, end it. If the hold is intended, exclude the key from this rule."
+          summary: "A lock has been held for over six hours{{ with $labels.key }}: {{ . }}{{ end }}"
+          action: "`cachalot locks` shows for how long each lock has been held. If the holder hangs, end it. If the hold is intended, adjust this rule."
       - alert: CachalotJobFailed
         # Every agent reports every job.
         expr: >-

@@ -9,6 +9,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "engine/jobs/job_status.h"
 #include "engine/types/backup.h"
 #include "engine/types/limits.h"
@@ -30,6 +31,22 @@ int RankOf(const LockInfo& lock) {
 bool IsRoutine(const LockEvent& event) {
   return IsOfJob(event.key) && (event.kind == LockEvent::Kind::kValueSet ||
                                 event.key.ends_with(kJobStatusSuffix));
+}
+
+// An agent that awaits an order reports that in place of the outage. The view
+// also needs a warning, since its copy of the table is no longer updated.
+std::vector<std::string> ProblemsOf(const AgentStatus& status) {
+  std::vector<std::string> problems = status.problems;
+  if (status.standing.has_leader || status.role == MemberRole::kMember)
+    return problems;
+  const bool is_lost =
+      !status.survival.has_majority && !status.survival.voters.empty();
+  problems.insert(
+      problems.begin(),
+      absl::StrCat(is_lost ? "the quorum is lost" : "there is no leader",
+                   ", so no lock is granted or renewed. Members and locks are "
+                   "shown as this agent last knew them"));
+  return problems;
 }
 
 void HideValues(std::vector<LockEvent>& events) {
@@ -70,7 +87,7 @@ Overview OverviewReader::Read(const std::string& prefix, const std::string& key,
     view.status = reply->status;
   }
   if (!view.status.has_value()) return view;
-  view.problems = view.status->problems;
+  view.problems = ProblemsOf(*view.status);
   if (auto reply =
           Ask(ClusterRequest{ListMembersRequest(), /*is_local=*/true}, view)) {
     view.members = std::move(reply->answer.members);

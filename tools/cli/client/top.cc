@@ -100,6 +100,13 @@ std::string DrawFailingJobs(const JobList& jobs, size_t rows,
                           : "");
 }
 
+// The most telling name that is known.
+std::string Who(const std::string& owner, const std::string& client,
+                const std::string& member) {
+  if (!owner.empty()) return Escape(owner);
+  return Escape(client.empty() ? member : client);
+}
+
 std::string DrawWaits(const LongestWaits& waits, size_t rows,
                       size_t key_width) {
   if (waits.locks.empty()) return "";
@@ -110,8 +117,8 @@ std::string DrawWaits(const LongestWaits& waits, size_t rows,
     table.Add({Shorten(lock.key, key_width),
                waiter.client.empty() ? "" : Words(waiter.waited),
                absl::StrCat(lock.waiters),
-               Escape(waiter.owner.empty() ? waiter.name : waiter.owner),
-               Escape(lock.owner.empty() ? lock.holder_name : lock.owner),
+               Who(waiter.owner, waiter.client, waiter.name),
+               Who(lock.owner, lock.client, lock.holder_name),
                lock.client.empty() ? "" : Words(lock.held_for)});
   }
   return absl::StrCat(

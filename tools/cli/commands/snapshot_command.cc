@@ -124,6 +124,19 @@ absl::Status SaveAndKeepFormer(const std::string& path,
   return kept.status();
 }
 
+// The error of the disk has advice for an agent whose directory was removed.
+absl::Status NameMissingDirectory(const absl::Status& status,
+                                  const std::string& path) {
+  const std::filesystem::path directory =
+      std::filesystem::path(path).parent_path();
+  if (!absl::IsNotFound(status) || directory.empty() ||
+      access(directory.c_str(), F_OK) == 0)
+    return status;
+  return absl::NotFoundError(absl::StrCat(
+      "cannot save the snapshot: the directory ", Escape(directory.string()),
+      " does not exist; create it, or correct the path"));
+}
+
 ExitCode WriteSnapshot(const SnapshotArguments& arguments,
                        const std::string& cluster_name,
                        const TakenBackup& taken) {
@@ -137,7 +150,7 @@ ExitCode WriteSnapshot(const SnapshotArguments& arguments,
     return ExitCode::kRefused;
   }
   if (!saved.ok()) {
-    const ExitCode code = Fail(kProgram, saved);
+    const ExitCode code = Fail(kProgram, NameMissingDirectory(saved, path));
     return code == ExitCode::kInvalid ? code : ExitCode::kOutput;
   }
   const size_t count = backup.values.size();

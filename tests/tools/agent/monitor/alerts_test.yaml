@@ -64,8 +64,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: cachalot, key: db}
             exp_annotations:
-              summary: A client has waited for the lock db for over ten minutes
-              action: "`cachalot top` and `cachalot why KEY` name the holder. If it hangs, end it, or run `cachalot release KEY --force`."
+              summary: "A client has waited for a lock for over ten minutes: db"
+              action: "`cachalot top` begins with that lock and its holder. If the holder hangs, end it, or run `cachalot release KEY --force`."
       - {alertname: CachalotLongWait, eval_time: 16m, exp_alerts: []}
       - {alertname: CachalotLongHold, eval_time: 9m, exp_alerts: []}
       - alertname: CachalotLongHold
@@ -73,8 +73,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: info, job: cachalot, key: db}
             exp_annotations:
-              summary: The lock db has been held for over six hours
-              action: "`cachalot why KEY` names the holder. If it hangs, end it. If the hold is intended, exclude the key from this rule."
+              summary: "A lock has been held for over six hours: db"
+              action: "`cachalot locks` shows for how long each lock has been held. If the holder hangs, end it. If the hold is intended, adjust this rule."
 
   - name: an upgrade alerts in its last days, until it is held
     interval: 1m

@@ -190,8 +190,8 @@ function showWhatIsWrong({failing, failing_count: failures = 0, waits, more_wait
     "Key": link,
     "Longest wait": ({longest}) => longest.client && lasting(longest.waited_ms),
     "Waiters": (lock) => lock.waiters,
-    "Waiter": ({longest}) => who(longest.waiter, longest.owner),
-    "Holder": HOLDER.Holder,
+    "Waiter": ({longest}) => longest.owner || longest.client || longest.waiter,
+    "Holder": (lock) => lock.owner || lock.client || lock.holder,
     "Held for": (lock) => lock.client && lasting(lock.held_ms),
   });
   element("more-waits").hidden = !hasMore && waits.length <= WAITS_MAX;
