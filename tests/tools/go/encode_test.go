@@ -55,3 +55,10 @@ func TestAppendLineAgreesWithEncodingJSON(t *testing.T) {
 		expect(t, string(wire.AppendLine([]byte("earlier\n"), request)), "earlier\n"+want.String())
 	}
 }
+
+func TestALineOmitsOnlyAFirstCallerThatTheAgentAssumes(t *testing.T) {
+	request := wire.Request{ID: 1, Route: "release", Body: &wire.Body{Who: wire.Who{FirstCaller: "user:ann"}}}
+	expect(t, strings.Contains(string(wire.AppendLine(nil, request)), "user:ann"), true)
+	request.IsFirstCaller = true
+	expect(t, strings.Contains(string(wire.AppendLine(nil, request)), "user:ann"), false)
+}

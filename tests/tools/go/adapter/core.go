@@ -132,7 +132,9 @@ func (c *core) take(e *event) {
 	case "closed":
 		c.Chooser.OnDisconnected(c.links[e.Link], e.Text, map[bool]string{true: "untrusted"}[e.Untrusted])
 	case "reply":
-		e.Body.Status = e.Status
+		if e.Body.Status = e.Status; e.Body.Details == nil {
+			e.Body.Details = new(wire.Details)
+		}
 		c.Chooser.OnReply(c.links[e.Link], e.ID, e.Body)
 	case "acquire", "adopt":
 		c.acquire(e, name)
