@@ -33,7 +33,7 @@ bool IsEveryday(const CLI::App& command, const CLI::Option& option) {
   for (const auto& [name, flags] : kEverydayOptions) {
     if (name != command.get_name()) continue;
     for (const absl::string_view flag : absl::StrSplit(flags, ' ')) {
-      if (option.check_name(std::string(flag))) return true;
+      if (option.check_name(std::string{flag})) return true;
     }
   }
   return false;

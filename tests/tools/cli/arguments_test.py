@@ -371,7 +371,8 @@ class AgentTest(CommandLineTest):
         for agent in [self.agent, member]:
             self.assertRegex(
                 self.output("top", "--agent", agent.socket),
-                r"(?s)\nbroken .*\nz/first [^\n]*deploy.*\ny/second .*\nMEMBER .*\naccount/0 ",
+                r"(?s)\nbroken .* z/first [^\n]*deploy.* y/second .*\nMEMBER .*\nz/first .*"
+                r"\naccount/0 ",
             )
 
     def test_a_backup_names_its_missing_directory(self):

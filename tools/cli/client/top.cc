@@ -110,13 +110,12 @@ std::string Who(const std::string& owner, const std::string& client,
 std::string DrawWaits(const LongestWaits& waits, size_t rows,
                       size_t key_width) {
   if (waits.locks.empty()) return "";
-  Table table({"KEY WITH WAITERS", "LONGEST WAIT", "WAITERS", "WAITER",
-               "HOLDER", "HELD FOR"});
+  Table table(
+      {"LONGEST WAIT", "KEY", "WAITERS", "WAITER", "HOLDER", "HELD FOR"});
   for (const auto& [lock, waiter] :
        absl::MakeSpan(waits.locks).subspan(0, rows)) {
-    table.Add({Shorten(lock.key, key_width),
-               waiter.client.empty() ? "" : Words(waiter.waited),
-               absl::StrCat(lock.waiters),
+    table.Add({waiter.client.empty() ? "unknown" : Words(waiter.waited),
+               Shorten(lock.key, key_width), absl::StrCat(lock.waiters),
                Who(waiter.owner, waiter.client, waiter.name),
                Who(lock.owner, lock.client, lock.holder_name),
                lock.client.empty() ? "" : Words(lock.held_for)});

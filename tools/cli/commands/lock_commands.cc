@@ -320,8 +320,10 @@ std::string DescribeRevoked(ClientOptions options, const std::string& key,
     };
     if (!reply->answer.more &&
         absl::c_none_of(reply->answer.locks, is_revoked)) {
-      return "the grant has ended. If a script took it with `try` or `lock`, "
-             "that script was not told, and may still be working";
+      return absl::StrCat("the grant has ended, with at most ",
+                          Words(holder.remaining),
+                          " left. If a script took it with `try` or `lock`, "
+                          "that script was not told, and may still be working");
     }
   } while (!deadline.has_passed() && Pause(absl::Milliseconds(20)));
   return absl::StrCat("the grant ends when its holder releases it, within ",
