@@ -10,11 +10,12 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "engine/agent/custodian.h"
-#include "engine/node/node.h"
 #include "io/os/directory_lock.h"
 #include "io/record/segment.h"
 
 namespace cachalot {
+
+class Node;
 
 struct RecordOptions {
   std::string directory;   // is made if it is missing

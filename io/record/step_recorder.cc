@@ -18,6 +18,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "engine/node/node.h"
 #include "engine/record/checkpoint.h"
 #include "engine/record/steps.h"
 #include "io/os/forked_child.h"

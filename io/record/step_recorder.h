@@ -7,13 +7,14 @@
 
 #include "absl/status/statusor.h"
 #include "engine/agent/custodian.h"
-#include "engine/node/node.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
 #include "io/record/ring.h"
 #include "io/telemetry/log.h"
 
 namespace cachalot {
+
+class Node;
 
 // Keeps the latest steps of a node on a disk, for Replay. The node never waits
 // for that disk: what it is too slow or too full for is a gap in the record.

@@ -10,6 +10,7 @@
 #include "engine/base/check.h"
 #include "engine/base/in_place.h"
 #include "engine/base/overloaded.h"
+#include "io/record/step_recorder.h"
 #include "io/service/service_log.h"
 
 namespace cachalot {

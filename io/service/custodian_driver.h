@@ -9,7 +9,6 @@
 
 #include "engine/agent/custodian.h"
 #include "io/driver/engine_driver.h"
-#include "io/record/step_recorder.h"
 
 namespace cachalot {
 

@@ -9,6 +9,7 @@
 #include "engine/client/client.h"
 #include "engine/consensus/consensus.h"
 #include "engine/locks/lock_table.h"
+#include "engine/node/node.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/message.h"
 #include "engine/wire/parcel.h"

@@ -14,7 +14,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
-#include "engine/node/node.h"
+#include "engine/client/client.h"
 #include "engine/types/action.h"
 #include "engine/types/address.h"
 #include "engine/types/demand.h"
@@ -24,6 +24,10 @@
 #include "engine/types/request.h"
 #include "sim/world/host.h"
 #include "sim/world/instant.h"
+
+namespace cachalot {
+class Node;
+}  // namespace cachalot
 
 namespace cachalot::sim {
 

@@ -13,6 +13,7 @@ room(
         "//io/local",
         "//io/os",
         "//io/recipes",
+        "//io/record",
         "//io/secure",
         "//io/service",
         "//io/telemetry",

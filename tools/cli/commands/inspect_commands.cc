@@ -12,6 +12,7 @@
 #include "io/local/protocol.h"
 #include "io/os/escape.h"
 #include "io/os/wait_deadline.h"
+#include "io/record/replay.h"
 #include "tools/agent/json/json_writer.h"
 #include "tools/agent/json/lock_json.h"
 #include "tools/base/output.h"

@@ -15,6 +15,7 @@
 #include "engine/base/typed_duration.h"
 #include "engine/wire/codec.h"
 #include "io/os/escape.h"
+#include "io/record/replay.h"
 #include "sim/report/page/page.h"
 #include "sim/report/record.h"
 #include "sim/world/describe.h"

@@ -10,7 +10,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "io/record/replay.h"
+
+namespace cachalot {
+class Replay;
+}  // namespace cachalot
 
 namespace cachalot::tools {
 
