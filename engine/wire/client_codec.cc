@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "absl/time/time.h"
+#include "engine/base/flatten.h"
 #include "engine/types/limits.h"
 #include "engine/wire/parts.h"
 #include "engine/wire/tables.h"
@@ -342,7 +343,7 @@ SharedReport::Missing FromTable(Reader& reader,
   return report;
 }
 
-[[gnu::flatten]] Offset<wire::Reply> ToTable(Writer& writer,
+CACHALOT_FLATTEN Offset<wire::Reply> ToTable(Writer& writer,
                                              const Reply& reply) {
   const auto key = writer.Bytes(reply.key);
   const auto holder_name = writer.Text(reply.holder_name);
@@ -366,7 +367,7 @@ SharedReport::Missing FromTable(Reader& reader,
       absl::ToInt64Nanoseconds(reply.validity_max), shared);
 }
 
-[[gnu::flatten]] Reply FromTable(Reader& reader, const wire::Reply& reply) {
+CACHALOT_FLATTEN Reply FromTable(Reader& reader, const wire::Reply& reply) {
   return {
       .kind = reader.Enum<Reply::Kind>(reply.kind(), wire::ReplyKind::MAX,
                                        "kind of reply"),

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "engine/base/checksum.h"
+#include "engine/base/flatten.h"
 #include "engine/base/overloaded.h"
 #include "engine/types/limits.h"
 #include "engine/wire/parts.h"
@@ -103,7 +104,7 @@ class Aligned {
 // The root table of `bytes`; null if a part of it would lie outside of them, or
 // if verifying it would take more than linear time.
 template <typename Root>
-[[gnu::flatten]] const Root* Verified(const Aligned& bytes,
+CACHALOT_FLATTEN const Root* Verified(const Aligned& bytes,
                                       const char* identifier) {
   flatbuffers::Verifier::Options options;
   options.max_depth = kDepthMax;

@@ -4,6 +4,7 @@
 
 #include "absl/container/fixed_array.h"
 #include "absl/time/time.h"
+#include "engine/base/flatten.h"
 #include "engine/base/in_place.h"
 #include "engine/types/limits.h"
 #include "engine/wire/parts.h"
@@ -95,7 +96,7 @@ CloseSession FromTable(Reader& reader, const wire::CloseSession& close) {
   return {.session = ToSession(reader, close.session())};
 }
 
-[[gnu::flatten]] Offset<wire::Acquire> ToTable(Writer& writer,
+CACHALOT_FLATTEN Offset<wire::Acquire> ToTable(Writer& writer,
                                                const Acquire& acquire) {
   const auto key = writer.Bytes(acquire.key);
   const auto owner = writer.Text(acquire.owner);
@@ -114,7 +115,7 @@ CloseSession FromTable(Reader& reader, const wire::CloseSession& close) {
       acquire.portable.former_holder);
 }
 
-[[gnu::flatten]] Acquire FromTable(Reader& reader,
+CACHALOT_FLATTEN Acquire FromTable(Reader& reader,
                                    const wire::Acquire& acquire) {
   return {
       .session = ToSession(reader, acquire.session()),
@@ -188,7 +189,7 @@ Renew FromTable(Reader& reader, const wire::Renew& renew) {
       .shared = ReadShared(reader, renew.shared())};
 }
 
-[[gnu::flatten]] Offset<wire::Release> ToTable(Writer& writer,
+CACHALOT_FLATTEN Offset<wire::Release> ToTable(Writer& writer,
                                                const Release& release) {
   const auto key = writer.Bytes(release.key);
   const auto heir = writer.Text(release.heir);
@@ -199,7 +200,7 @@ Renew FromTable(Reader& reader, const wire::Renew& renew) {
       release.needs_custody, release.attempt);
 }
 
-[[gnu::flatten]] Release FromTable(Reader& reader,
+CACHALOT_FLATTEN Release FromTable(Reader& reader,
                                    const wire::Release& release) {
   return {.session = ToSession(reader, release.session()),
           .sequence = reader.Ordinal<Sequence>(release.sequence()),

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "engine/base/flatten.h"
 #include "engine/types/limits.h"
 #include "engine/wire/parts.h"
 #include "engine/wire/tables.h"
@@ -65,7 +66,7 @@ Configuration FromTable(Reader& reader,
           .scheduled_in = reader.Ordinal<Term>(configuration.scheduled_in())};
 }
 
-[[gnu::flatten]] Offset<wire::Entry> ToTable(Writer& writer,
+CACHALOT_FLATTEN Offset<wire::Entry> ToTable(Writer& writer,
                                              const Entry& entry) {
   const auto payload = writer.Bytes(entry.payload.view());
   return wire::CreateEntry(writer.builder(), entry.term.value(),
@@ -107,7 +108,7 @@ VoteReply FromTable(Reader& reader, const wire::VoteReply& reply) {
           .is_pre_vote = reply.is_pre_vote()};
 }
 
-[[gnu::flatten]] Offset<wire::Append> ToTable(Writer& writer,
+CACHALOT_FLATTEN Offset<wire::Append> ToTable(Writer& writer,
                                               const Append& append) {
   const auto entries = writer.Tables(append.entries);
   return wire::CreateAppend(
@@ -116,7 +117,7 @@ VoteReply FromTable(Reader& reader, const wire::VoteReply& reply) {
       entries, append.acknowledged.value());
 }
 
-[[gnu::flatten]] Append FromTable(Reader& reader, const wire::Append& append) {
+CACHALOT_FLATTEN Append FromTable(Reader& reader, const wire::Append& append) {
   Append result = {
       .term = reader.Ordinal<Term>(append.term()),
       .previous_index = reader.Ordinal<LogIndex>(append.previous_index()),
@@ -132,7 +133,7 @@ VoteReply FromTable(Reader& reader, const wire::VoteReply& reply) {
   return result;
 }
 
-[[gnu::flatten]] Offset<wire::AppendReply> ToTable(Writer& writer,
+CACHALOT_FLATTEN Offset<wire::AppendReply> ToTable(Writer& writer,
                                                    const AppendReply& reply) {
   return wire::CreateAppendReply(writer.builder(), reply.term.value(),
                                  reply.index.value(), reply.hint_term.value(),
@@ -140,7 +141,7 @@ VoteReply FromTable(Reader& reader, const wire::VoteReply& reply) {
                                  reply.accepted);
 }
 
-[[gnu::flatten]] AppendReply FromTable(Reader& reader,
+CACHALOT_FLATTEN AppendReply FromTable(Reader& reader,
                                        const wire::AppendReply& reply) {
   return {.term = reader.Ordinal<Term>(reply.term()),
           .accepted = reply.accepted(),

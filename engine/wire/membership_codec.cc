@@ -1,4 +1,5 @@
 #include "absl/time/time.h"
+#include "engine/base/flatten.h"
 #include "engine/types/limits.h"
 #include "engine/wire/parts.h"
 #include "engine/wire/tables.h"
@@ -39,7 +40,7 @@ Offset<wire::MemberFact> ToTable(Writer& writer, const MemberFact& fact) {
   return table;
 }
 
-[[gnu::flatten]] MemberFact FromTable(Reader& reader,
+CACHALOT_FLATTEN MemberFact FromTable(Reader& reader,
                                       const wire::MemberFact& fact) {
   return {.id = ToId<NodeId>(fact.id()),
           .address = ToAddress(fact.address()),

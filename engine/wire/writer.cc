@@ -1,5 +1,7 @@
 #include "engine/wire/writer.h"
 
+#include "engine/base/flatten.h"
+
 namespace cachalot::codec {
 
 // These are not inline, so that the compiler inlines the builder's small
@@ -22,14 +24,14 @@ Writer::Writer(size_t size_hint) : builder_(size_hint, &memory_) {}
 
 Writer::~Writer() = default;
 
-[[gnu::noinline, gnu::flatten]] Offset<Vector<uint8_t>> Writer::WriteBytes(
+[[gnu::noinline]] CACHALOT_FLATTEN Offset<Vector<uint8_t>> Writer::WriteBytes(
     absl::string_view bytes) {
   return builder_.CreateVector(reinterpret_cast<const uint8_t*>(bytes.data()),
                                bytes.size());
 }
 
-[[gnu::noinline, gnu::flatten]] Offset<flatbuffers::String> Writer::WriteText(
-    absl::string_view text) {
+[[gnu::noinline]] CACHALOT_FLATTEN Offset<flatbuffers::String>
+Writer::WriteText(absl::string_view text) {
   return builder_.CreateString(text.data(), text.size());
 }
 

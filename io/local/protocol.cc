@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/flatten.h"
 #include "engine/storage/bytes.h"
 #include "engine/types/address.h"
 #include "engine/types/limits.h"
@@ -388,7 +389,7 @@ AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
 }
 
 // Null if `bytes` are no message of ours.
-[[gnu::flatten, gnu::noinline]] const local::wire::Message* Verify(
+[[gnu::noinline]] CACHALOT_FLATTEN const local::wire::Message* Verify(
     absl::string_view bytes) {
   flatbuffers::Verifier verifier(reinterpret_cast<const uint8_t*>(bytes.data()),
                                  bytes.size(), kTableDepthMax);
@@ -396,7 +397,7 @@ AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
   return local::wire::GetMessage(bytes.data());
 }
 
-[[gnu::flatten]] absl::Status Decode(absl::string_view bytes,
+CACHALOT_FLATTEN absl::Status Decode(absl::string_view bytes,
                                      LocalRequest& request) {
   const local::wire::Message* message = Verify(bytes);
   const local::wire::Request* body =

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "engine/base/flatten.h"
 #include "engine/types/address.h"
 #include "engine/wire/writer.h"
 #include "flatbuffers/flatbuffers.h"
@@ -353,7 +354,7 @@ absl::string_view Finish(Writer& writer, Offset<Body> body) {
 }
 
 // `agent_status` may be null.
-[[gnu::flatten]] void EncodeReply(
+CACHALOT_FLATTEN void EncodeReply(
     const AgentReply& reply, const AgentStatus* agent_status,
     absl::string_view backup_part,
     absl::FunctionRef<void(absl::string_view)> take) {
@@ -461,7 +462,7 @@ std::string EncodeLocal(const LocalRequest& request) {
   return encoded;
 }
 
-[[gnu::flatten]] void EncodeLocal(
+CACHALOT_FLATTEN void EncodeLocal(
     const LocalRequest& request, uint64_t id,
     absl::FunctionRef<void(absl::string_view)> take) {
   Writer writer(kUsualMessageBytes);
