@@ -73,7 +73,7 @@ void TellCallers(absl::Span<AnswerRequest> answers,
 // --- Creation ---------------------------------------------------------------
 
 Node::Node(const Node& other) = default;
-Node& Node::operator=(const Node& other) = default;
+Node& Node::operator=(const Node& other) { return *this = Node(other); }
 Node::Node(Node&& other) noexcept = default;
 Node& Node::operator=(Node&& other) noexcept = default;
 Node::~Node() = default;

@@ -1,7 +1,8 @@
 #!/bin/bash
 #
 # Prints field_access.h. C++20 can bind names to all fields of an object, but
-# each number of fields needs a function of its own.
+# each number of fields needs a function of its own. The functions are not
+# overloads, because the compiler would try all of them at each call.
 
 set -euo pipefail
 
@@ -10,13 +11,15 @@ cat <<'TEXT'
 #define ENGINE_RECORD_FIELD_ACCESS_H_
 #include <cstddef>
 namespace cachalot {
-template <size_t> struct FieldCount {};
 struct FieldAccess {
+  template <size_t kCount> struct Of;
+};
 TEXT
 for count in $(seq 128); do
-  echo "static void Visit(FieldCount<${count}>, auto& object, auto& visit) {"
+  echo "template <> struct FieldAccess::Of<${count}> {"
+  echo "static void Visit(auto& object, auto& visit) {"
   echo "  auto& [$(seq -s ', ' -f 'f%g' "${count}")] = object;"
   echo "  $(seq -s ' ' -f 'visit(f%g);' "${count}")"
-  echo "}"
+  echo "}};"
 done
-printf '};\n}\n#endif\n'
+printf '}\n#endif\n'

@@ -47,10 +47,9 @@ void VisitFields(Object& object, Visit& visit) {
   using Type = std::remove_const_t<Object>;
   if constexpr (!std::is_aggregate_v<Type>) {
     static_assert(kPrivateFields<Type> > 0, "see engine/record/README.md");
-    FieldAccess::Visit(FieldCount<kPrivateFields<Type>>(), object, visit);
+    FieldAccess::Of<kPrivateFields<Type>>::Visit(object, visit);
   } else if constexpr (!std::is_empty_v<Type>) {
-    FieldAccess::Visit(FieldCount<internal::CountFields<Type>()>(), object,
-                       visit);
+    FieldAccess::Of<internal::CountFields<Type>()>::Visit(object, visit);
   }
 }
 
