@@ -268,7 +268,8 @@ std::string AccessRules::ExplainDenial(absl::string_view name,
       need.keys.text.substr(0, kShownMax),
       need.keys.is_prefix || need.keys.text.size() > kShownMax};
   return absl::StrCat(
-      "access denied: the agent's --access-file has no rule such as \"",
+      "access denied: the agent's access rules (see --access-file) have no "
+      "rule such as \"",
       ToString(KeyPattern{std::string(name)}), " ",
       kRightNames[static_cast<size_t>(need.right)], " ", ToString(shown), "\"");
 }

@@ -46,6 +46,15 @@ TEST(AccessRulesTest, TheMissingRuleIsOneThatHelps) {
   EXPECT_FALSE(more.Check(Caller::OfCertificate("a bc"), need).ok());
 }
 
+TEST(AccessRulesTest, ADenialByDefaultBlamesNoFileOfTheAgent) {
+  const absl::Status denial =
+      AccessRules::Default()
+          .Check(Caller::OfCertificate("web"), {.right = Right::kForce})
+          .status();
+  EXPECT_THAT(std::string(denial.message()),
+              HasSubstr("the agent's access rules (see --access-file) have"));
+}
+
 TEST(AccessRulesTest, GroupsCountAndCertificatesAreNoUsers) {
   const AccessRules rules = AccessRules::Parse("group:77 administer *").value();
   const Need need = {Right::kAdminister, {"", true}};
