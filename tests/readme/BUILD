@@ -110,7 +110,6 @@ room_tests(
     ],
     helpers = ["log_example.inc"],
     data = [
-        "//tools/docs:jobs.md",
         "//tools/docs:guide.md",
         "//tools/docs:guide-jobs.md",
         "//tools/docs:shell.md",

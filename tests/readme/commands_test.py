@@ -21,7 +21,6 @@ from tests.readme.machines import PATIENCE_S, PREFIX, call, network
 # Other tests run every `sh` block of these pages.
 ELSEWHERE = {
     "kubernetes": "tests/tools/install/kubernetes_test.sh",
-    "jobs": "//tests/readme:page_test",
     "guide": "//tests/readme:page_test",
     "guide-jobs": "//tests/readme:page_test",
     "shell": "//tests/readme:page_test",
@@ -85,7 +84,9 @@ def install():
     for program in STAND_INS:
         shutil.copy("tests/readme/stand_in.sh", PREFIX / "bin" / os.path.basename(program))
     (PREFIX / "bin/backup").write_text('#!/bin/sh\necho "$CACHALOT_KEY" > ~/backed-up\n')
-    (PREFIX / "bin/backup").chmod(0o755)
+    (PREFIX / "bin/scheduler").write_text('#!/bin/sh\necho "$CACHALOT_KEY"\n')
+    for job in ["backup", "scheduler"]:
+        (PREFIX / "bin" / job).chmod(0o755)
 
 
 def checkouts(*names):
@@ -307,6 +308,9 @@ def a_scheduled_job_is_managed():
 
     machine.run(script("guide-jobs", "--time-limit"))
     assert machine.path("backed-up").read_text() == "backup\n"
+
+    start = re.search("ExecStart=/usr/bin/(.*)", block("guide-jobs", "KillMode").text)[1]
+    assert machine.run(start) == "election/scheduler\n"
 
     runner = machine.start(script("scheduled-jobs", "cachalot cron backup"))
     await_job("a runner", lambda job: job["state"] == "waiting")

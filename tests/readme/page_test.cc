@@ -77,7 +77,7 @@ std::vector<Section> SectionsOf(const std::string& page) {
 std::vector<Section> AllSections() {
   std::vector<Section> all;
   for (const char* page : {"tools/docs/guide.md", "tools/docs/guide-jobs.md",
-                           "tools/docs/shell.md", "tools/docs/jobs.md"}) {
+                           "tools/docs/shell.md"}) {
     for (Section& section : SectionsOf(page)) all.push_back(std::move(section));
   }
   return all;
