@@ -11,6 +11,7 @@
 #include "engine/node/node.h"
 #include "sim/checkers/checkers.h"
 #include "sim/judge/quorums.h"
+#include "sim/recovery/election.h"
 #include "sim/recovery/excuse.h"
 #include "sim/world/chance.h"
 
@@ -199,7 +200,6 @@ bool Operator::MayOrderRecovery(const std::set<HostId>& gone) const {
 }
 
 void Operator::RecoverOneOf(const std::vector<HostId>& survivors) {
-  if (survivors.empty() || judge_.MayGoOn(world_)) return;
   const HostId survivor = NextChance().Pick(survivors);
   jobs_.Expect(survivor, jobs_.FindKnownItems(*world_.node(survivor)));
   world_.Recover(survivor);
@@ -214,7 +214,7 @@ void Operator::OrderRecovery(const std::set<HostId>& gone) {
       able.push_back(host);
     }
   }
-  RecoverOneOf(able);
+  if (!able.empty() && !judge_.MayGoOn(world_)) RecoverOneOf(able);
 }
 
 void Operator::Initialize() {
@@ -225,6 +225,12 @@ void Operator::Initialize() {
         FindLastCluster(judge_) == replaced_)
       return world_.Initialize(host);
   }
+}
+
+bool Operator::WaitMayEndByItself() const {
+  return absl::c_any_of(judge_.clusters(), [this](ClusterId cluster) {
+    return judge_.MayGoOn(world_, cluster) && !IsDeadlocked(world_, cluster);
+  });
 }
 
 void Operator::AnswerWaits(const std::set<HostId>& gone) {
@@ -249,7 +255,7 @@ void Operator::AnswerWaits(const std::set<HostId>& gone) {
   }
   // A founder that has heard nothing yet may be about to bootstrap, and a
   // member with a log takes a while to see that its quorum is lost.
-  if (waiting.empty() || judge_.MayGoOn(world_)) {
+  if (waiting.empty() || WaitMayEndByItself()) {
     waits_since_ = RealInstant::Never();
     return;
   }

@@ -93,6 +93,8 @@ class Operator : public Workload {
   bool MayBeTold(HostId host) const;
   bool HasUnbornCluster(HostId host) const;
   bool MayOrderRecovery(const std::set<HostId>& gone) const;
+  // REQUIRES: a healed world.
+  bool WaitMayEndByItself() const;
   void RecoverOneOf(const std::vector<HostId>& survivors);
   void EndStalledRestore(const std::set<HostId>& gone);
 
