@@ -122,7 +122,7 @@ for name in log drain lead overrun; do
 done
 
 echo "== bundles"
-npm install --silent --ignore-scripts --prefix "$work/bundler" esbuild@0.24.0
+npm install --silent --ignore-scripts --prefix "$work/bundler" esbuild@0.28.2
 ESBUILD=$work/bundler/node_modules/.bin/esbuild timeout 120 node bundle_test.mjs
 
 echo "== connect"
