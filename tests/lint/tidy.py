@@ -22,7 +22,7 @@ def tidy(files, scratch):
     if any(source.endswith("_test.cc") for source in sources):
         # The analyzer takes seconds for each test, on paths through GoogleTest's macros.
         command.append("--checks=-clang-analyzer-*")
-    command += ["--", "-std=c++20", "-iquote", "."]
+    command += ["--", "-std=c++2b", "-iquote", "."]
     command += ["-isystem", "io/include", "-isystem", "tools/simulation"]  # the public headers
     # Skips the bodies of templates that nothing instantiates, which are the libraries'.
     command.append("-fdelayed-template-parsing")

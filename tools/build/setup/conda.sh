@@ -69,10 +69,7 @@ conda_bazelrc() {
   echo "startup --install_base=${install_bases[0]%/} --server_javabase=${prefix}/lib/jvm"
   echo "common --repo_env=CC=${prefix}/bin/gcc --repo_env=FLATC=${prefix}/bin/flatc"
   echo "common --repo_env=PATH=${path}"
-  echo "build --action_env=PATH=${path} --host_action_env=PATH=${path}"
-  # Its libstdc++ is configured for an old glibc. Without these, a timed wait
-  # lasts longer when the wall clock is set back.
-  echo "build --copt=-D_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1 --copt=-D_GLIBCXX_USE_PTHREAD_MUTEX_CLOCKLOCK=1"
+  echo "build --action_env=PATH=${path} --host_action_env=PATH=${path} --test_env=PATH=${path}"
   echo "build --test_env=TZDIR=${prefix}/share/zoneinfo"
   # For the tests that call tools/bazel.
   echo "build --test_env=CACHALOT_TOOLCHAIN=conda --test_env=CACHALOT_CONDA_DIR=${prefix%/*}"

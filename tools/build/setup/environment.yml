@@ -1,4 +1,5 @@
 # What tools/bazel installs where it cannot install Debian's packages.
+# Abseil and OpenSSL are the latest that can be installed beside the others.
 channels:
   - conda-forge
   - nodefaults
@@ -20,7 +21,7 @@ dependencies:
   - zstd
   # For the tests.
   - benchmark
-  - cmake
+  - cmake=4.4
   - curl
   - gevent
   - git
