@@ -57,7 +57,9 @@ headers_name_nothing_but_each_other() {
 # The installed headers that a program read: those, the system's and its own.
 reads_only_the_prefix() {  # DEPENDENCY_FILE
   local path toolchain
-  toolchain="$(dirname "$(dirname "$(realpath "$(command -v g++)")")")"
+  # g++ may be a script that runs a compiler elsewhere.
+  toolchain="$(realpath "$(g++ -print-libgcc-file-name)")"
+  toolchain="${toolchain%/lib/gcc/*}"
   for path in $(sed -e 's/^[^:]*://' -e 's/\\$//' "$1"); do
     [[ "${path}" == "${prefix}"/* || "${path}" == /usr/* || "${path}" == "${toolchain}"/* ||
        "${path}" == outside.cc ]] || fail "${path} was read"
@@ -68,9 +70,9 @@ builds_with_pkg_config() {
   mkdir -p "${work}/plain" && cd "${work}/plain"
   cp "${outside}" outside.cc
   export PKG_CONFIG_PATH="${prefix}/lib/pkgconfig"
-  # Words, each of which is an argument.
+  # Words, each of which is an argument. For -Wno-cpp, see .bazelrc.
   # shellcheck disable=SC2046
-  g++ -Wall -Wextra -Werror -MD -MF outside.d -c outside.cc \
+  g++ -Wall -Wextra -Werror -Wno-cpp -MD -MF outside.d -c outside.cc \
       $(pkg-config --cflags cachalot) || fail "does not compile"
   reads_only_the_prefix outside.d
   local libs
@@ -112,6 +114,12 @@ production_has_no_simulation() {
   found="$(nm -C "${prefix}"/lib/libcachalot.{a,so} 2> /dev/null |
     grep -E 'cachalot::(sim::|Simulat)' || true)"
   [[ -z "${found}" ]] || fail "the library has $(head -5 <<< "${found}")"
+}
+
+# Without that function, libstdc++ turns each timeout into a time of the wall clock.
+waits_by_the_monotonic_clock() {
+  [[ "$(nm -D "${prefix}/lib/libcachalot.so")" == *" pthread_cond_clockwait"* ]] ||
+    fail "timed waits follow the wall clock; see CLOCKWAIT in .bazelrc"
 }
 
 exports_what_the_c_header_declares() {
@@ -248,6 +256,7 @@ builds_with_pkg_config
 builds_with_cmake
 links_the_simulation_with_pkg_config
 production_has_no_simulation
+waits_by_the_monotonic_clock
 cmake_accepts_an_earlier_version_and_refuses_a_later_one
 exports_what_the_c_header_declares
 exports_nothing_but_the_api
