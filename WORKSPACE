@@ -11,6 +11,12 @@ cachalot_deps()
 
 cachalot_development_deps()
 
+# For packages, if the default compiler is not Debian's.
+
+load("//tools/install/debian:compiler.bzl", "debian_compiler")
+
+debian_compiler(name = "compiler_debian")
+
 # Both compilers at once, for the test that compares what they make.
 
 load("//tests/sim/builds:compiler.bzl", "compiler_toolchain")

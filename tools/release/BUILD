@@ -1,4 +1,5 @@
 load("//tools/build:room.bzl", "room")
+load("//tools/install/debian:for_debian.bzl", "for_debian")
 
 # tools/bazel run -c opt //tools:release -- DIR
 
@@ -36,6 +37,11 @@ cc_binary(
     ],
 )
 
+for_debian(
+    name = "program",
+    srcs = [":cachalot"],
+)
+
 sh_binary(
     name = "release",
     srcs = ["release.sh"],
@@ -46,7 +52,7 @@ sh_binary(
     data = [
         "image.sh",
         "image_config.json",
-        ":cachalot",
+        ":program",
         "//tools:deb",
         "//tools/install:NOTICES",
         "//tools/install:cachalot.1",

@@ -107,6 +107,12 @@ for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot{,-crontab}.se
   grep -q " root/root .* \./\(usr/\)\?${file}" <<<"${contents}"
 done
 [[ "$(dpkg-deb --field "${package}" Depends)" == *libssl3*libzstd1* ]]
+# A newer compiler than Debian's needs versions of symbols that Debian lacks.
+dpkg-deb --extract "${package}" "${TEST_TMPDIR}/files"
+needed="$(objdump -p "${TEST_TMPDIR}"/files/usr/{bin/cachalot,lib/libcachalot.so.0} |
+  grep -oE '(GLIBCXX|CXXABI)_[0-9.]+' | sort -u)"
+dpkg-query --control-show "libstdc++6:$(dpkg --print-architecture)" symbols >"${TEST_TMPDIR}/symbols"
+for version in ${needed}; do grep -qF "@${version} " "${TEST_TMPDIR}/symbols"; done
 # Each Debian release has other versions of these.
 [[ ! "$(dpkg-deb --field "${package}" Depends)" =~ libabsl|libutf8proc ]]
 [[ "$(dpkg-deb --field "${package}" Built-Using)" == *nlohmann-json3* ]]

@@ -1,4 +1,11 @@
+load(":for_debian.bzl", "for_debian")
+
 # tools/bazel build -c opt //tools:deb
+
+for_debian(
+    name = "files",
+    srcs = ["//tools/install:files"],
+)
 
 genrule(
     name = "deb",
@@ -8,7 +15,7 @@ genrule(
         "postrm",
         "prerm",
         "rules",
-        "//tools/install:files",
+        ":files",
     ],
     outs = ["cachalot.deb"],
     cmd = "$(location build.sh) $@ $(SRCS)",
