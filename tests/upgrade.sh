@@ -27,6 +27,8 @@ build_former() (
   fi
   mkdir -p "${folder}/source"
   git archive "${former_commit}" | tar -x -C "${folder}/source"
+  # Former releases were written for Debian's compiler, and a newer one warns.
+  [[ ! -e /etc/debian_version || ! -x /usr/bin/gcc ]] || export CC="${CC:-/usr/bin/gcc}"
   cd "${folder}/source"
   trap 'tools/bazel shutdown' EXIT
   tools/bazel build "$@" //tools:cachalot
