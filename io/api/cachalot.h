@@ -158,7 +158,7 @@ typedef void (*cachalot_on_change)(void* context, cachalot_belief belief,
 typedef struct cachalot_lock_options {
   size_t size;    /* sizeof(cachalot_lock_options) */
   int64_t ttl_ms; /* of its lease; default 30 s, 100 ms to 24 h */
-  /* How long to wait for the lock. Default: for as long as it takes. Below 0:
+  /* How long to wait for the lock. Default and maximum: a week. Below 0:
    * do not wait, but return CACHALOT_ALREADY_EXISTS if another holds it. */
   int64_t wait_ms;
   const char* owner; /* a label that others see */
