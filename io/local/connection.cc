@@ -330,13 +330,17 @@ void LocalServer::Connection::FlushAtEndOfTurn() {
   }
 }
 
+FrameWriter::Progress LocalServer::Connection::Write() {
+  return is_remote() ? secure_->Write(writer_, socket_.get())
+                     : writer_.WriteTo(socket_.get());
+}
+
 void LocalServer::Connection::Flush() {
   is_flush_due_ = false;
   // A request that was sent behind one that has been answered.
   if (translator_ != nullptr) CarryTranslated();
   if (!CheckTrust()) return;
-  switch (is_remote() ? secure_->Write(writer_, socket_.get())
-                      : writer_.WriteTo(socket_.get())) {
+  switch (Write()) {
     case FrameWriter::Progress::kDrained:
       if (translator_ != nullptr &&
           (translator_->closes() || (has_input_ended_ && !OwesResponse())))
@@ -349,6 +353,18 @@ void LocalServer::Connection::Flush() {
     case FrameWriter::Progress::kBroken:
       return Close(/*by_peer=*/errno == EPIPE || errno == ECONNRESET);
   }
+}
+
+bool LocalServer::Connection::WriteLastBytes() {
+  // The clients of streams and of the local protocol repeat their requests.
+  if (translator_ != nullptr && !translator_->is_concurrent()) {
+    const FrameWriter::Progress progress = Write();
+    if (progress == FrameWriter::Progress::kBlocked) return true;
+    if (progress == FrameWriter::Progress::kDrained && is_remote())
+      secure_->End(socket_.get());
+  }
+  socket_.Close();
+  return false;
 }
 
 void LocalServer::Connection::Finish() {

@@ -74,6 +74,10 @@ class LocalServer::Connection
   void Reply(AgentReply&& reply);
   // Writes the replies of the turn.
   void Flush();
+  // For a server that ends. Writes what the socket takes of an HTTP response,
+  // and closes the socket unless bytes remain. True if they do.
+  // REQUIRES: the loop does not watch the socket.
+  bool WriteLastBytes();
 
  private:
   // The largest request within the limits, a kRenewMany, has about 270 KiB.
@@ -85,6 +89,7 @@ class LocalServer::Connection
   // The client sends nothing more, but may still read.
   void OnInputEnded();
   bool OwesResponse() const;
+  FrameWriter::Progress Write();
   // Ends an HTTP connection whose last response is with the kernel.
   void Finish();
   // Ends the connection, and returns its socket.

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,6 +11,7 @@
 #include <chrono>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -23,6 +25,7 @@
 #include "io/os/descriptors.h"
 #include "io/os/escape.h"
 #include "io/os/unshared.h"
+#include "io/os/wait_deadline.h"
 #include "io/secure/openssl_check.h"
 
 namespace cachalot {
@@ -38,6 +41,10 @@ constexpr absl::Duration kGreetingLifetime = absl::Milliseconds(200);
 constexpr absl::Duration kRefusalLifetime = absl::Minutes(1);
 // For so long the listener is left alone when nobody can be taken or refused.
 constexpr auto kAcceptPause = std::chrono::milliseconds(100);
+// For so long a server that ends waits for HTTP clients to read their
+// responses. It is short because the restart of an agent takes that much
+// longer.
+constexpr absl::Duration kLastResponsesTimeMax = absl::Seconds(2);
 // Of one connection and turn.
 constexpr size_t kReadBytesMax = size_t{64} << 10;
 
@@ -80,12 +87,27 @@ LocalServer::LocalServer(LocalServerOptions options, FileDescriptor listener,
 
 LocalServer::~LocalServer() {
   Flush();
+  remote_.reset();
+  if (listener_.is_open()) {
+    service_->driver().loop()->Remove(listener_.get());
+    if (FileAt(options_.path) == file_) unlink(options_.path.c_str());
+  }
+  std::vector<Connection*> open;
+  open.reserve(connections_.size());
   for (const auto& [id, connection] : connections_) {
     service_->driver().loop()->Remove(connection->fd());
+    open.push_back(connection.get());
   }
-  if (!listener_.is_open()) return;
-  service_->driver().loop()->Remove(listener_.get());
-  if (FileAt(options_.path) == file_) unlink(options_.path.c_str());
+  const WaitDeadline deadline = WaitDeadline::After(kLastResponsesTimeMax);
+  while (true) {
+    std::erase_if(open, [](auto* each) { return !each->WriteLastBytes(); });
+    if (open.empty() || deadline.has_passed()) return;
+    std::vector<pollfd> sockets;
+    sockets.reserve(open.size());
+    for (const Connection* each : open)
+      sockets.push_back({.fd = each->fd(), .events = POLLOUT});
+    poll(sockets.data(), sockets.size(), deadline.PollTimeout());
+  }
 }
 
 void LocalServer::OnReady(uint32_t) {

@@ -53,6 +53,7 @@ class TlsClient:
         host, _, port = address.rpartition(":")
         self.sock = socket.create_connection((host, int(port)), PATIENCE_S)
         self.arrived, self.sealed = ssl.MemoryBIO(), ssl.MemoryBIO()
+        self.is_notified = False
         self.tls = context.wrap_bio(self.arrived, self.sealed, server_hostname="a")
         while not self.has_shaken_hands():
             self.sock.sendall(self.sealed.read())
@@ -76,9 +77,11 @@ class TlsClient:
     def read_all(self):
         self.arrived.write(read_all(self.sock))
         plain = b""
-        with contextlib.suppress(ssl.SSLZeroReturnError, ssl.SSLWantReadError):
-            while part := self.tls.read(1 << 16):
-                plain += part
+        with contextlib.suppress(ssl.SSLWantReadError):
+            with contextlib.suppress(ssl.SSLZeroReturnError):
+                while part := self.tls.read(1 << 16):
+                    plain += part
+            self.is_notified = True
         return plain
 
 
@@ -167,6 +170,40 @@ class HttpCloseTest(unittest.TestCase):
             self.take_turns()
         grant = self.agent.post("acquire", key="abandoned", ttl=1, wait=30)
         self.assertEqual(grant["status"], 200, grant)
+
+    def test_a_stopping_agent_completes_its_responses(self):
+        reader, idler = self.list_many_locks("read"), self.connect("tls")
+        idler.send(b"GET /v1/hello HTTP/1.1\r\nHost: a\r\n\r\n")
+        self.stop_agent()
+        listing = json.loads(reader.read_all().partition(b"\r\n\r\n")[2])
+        self.assertEqual(len(listing["locks"]), 1000)
+        self.assertEqual(codes(idler.read_all()), [200])
+        self.assertTrue(idler.is_notified)
+
+    def test_a_client_that_never_reads_does_not_keep_a_stopping_agent(self):
+        self.list_many_locks("unread")
+        self.stop_agent()
+        self.assertEqual(self.agent.process.wait(PATIENCE_S), 0)
+
+    def list_many_locks(self, prefix):
+        """Returns a client whose response has begun, and exceeds the socket's buffer."""
+        for first in range(0, 1000, 250):
+            keys = (f"{prefix}{n:0240}" for n in range(first, first + 250))
+            client = self.connect("local")
+            client.send(b"".join(post("acquire", key=key, ttl=600) for key in keys))
+            client.sock.shutdown(socket.SHUT_WR)
+            self.assertEqual(codes(client.read_all()), [200] * 250)
+        client = self.connect("local")
+        request = f"GET /v1/locks?limit=1000&prefix={prefix} HTTP/1.1\r\nHost: a\r\n\r\n"
+        client.send(request.encode())
+        client.sock.recv(1, socket.MSG_PEEK)
+        return client
+
+    def stop_agent(self):
+        self.take_turns()
+        self.addCleanup(self.agent.restart, signal.SIGKILL)
+        self.agent.process.terminate()
+        await_true("the agent to stop listening", lambda: not os.path.exists(self.agent.socket))
 
     def take_turns(self):
         """Returns when the agent has handled what was sent to it before."""
