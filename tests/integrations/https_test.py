@@ -33,6 +33,13 @@ class Https(ServiceTest):
             ):
                 self.assertEqual(json.loads(output_of(*command))["caller"], "cert:app")
 
+    def assert_refuses_a_large_body(self, address):
+        with requests.Session() as session:
+            session.trust_env = False
+            session.cert, session.verify = (self.files["CERT"], self.files["KEY"]), self.files["CA"]
+            refusal = session.post(f"https://{address}/v1/value", bytes(16 << 20), timeout=60)
+        self.assertEqual(refusal.status_code, 413)
+
     def assert_proxies(self, words, *command):
         address = free_address()
         config = self.site.folder / self._testMethodName
@@ -42,6 +49,7 @@ class Https(ServiceTest):
         self.start(*command, config)
         await_listener(address)
         self.assert_served(address)
+        self.assert_refuses_a_large_body(address)
         adapter = ["env", f"CACHALOT_AGENT={address}", "tests/tools/go/go_adapter"]
         self.assertEqual(run(adapter, ["any"], self.site, "hand-over"), [])
 
