@@ -1,6 +1,7 @@
 #include "tools/base/flags.h"
 
 #include <iostream>
+#include <iterator>
 #include <sstream>
 #include <vector>
 
@@ -30,6 +31,16 @@ std::string DescribeExtra(std::vector<std::string> words) {
   return absl::StrCat("unexpected argument \"", word, "\"");
 }
 
+// In the order in which they were typed. A command leaves the words after "--"
+// to its parent, whose words CLI11 would list first.
+std::vector<std::string> ListExtras(const CLI::App& app) {
+  std::vector<std::string> words;
+  for (const CLI::App* const command : app.get_subcommands())
+    absl::c_copy(command->remaining(), std::back_inserter(words));
+  absl::c_copy(app.remaining(), std::back_inserter(words));
+  return words;
+}
+
 // Rewords those of CLI11's messages that a user could not act on.
 std::string Describe(const CLI::App& app, const CLI::ParseError& error) {
   const std::vector<std::string> outside_command = app.remaining();
@@ -42,7 +53,7 @@ std::string Describe(const CLI::App& app, const CLI::ParseError& error) {
   const std::string name = text.substr(0, text.find(':'));
   switch (static_cast<CLI::ExitCodes>(error.get_exit_code())) {
     case CLI::ExitCodes::ExtrasError:
-      return DescribeExtra(app.remaining(/*recurse=*/true));
+      return DescribeExtra(ListExtras(app));
     case CLI::ExitCodes::ExcludesError:
       return absl::StrReplaceAll(text,
                                  {{" excludes ", " cannot be used with "}});

@@ -223,6 +223,21 @@ void Prepare(const CLI::App& command, std::vector<std::string>& words) {
   for (; at < words.size(); ++at) Protect(words[at]);
 }
 
+// In `run a b -- make`, CLI11 takes "b" for the program, and so blames "make".
+void RefuseOperandBeforeProgram(const CLI::App& command) {
+  const CLI::Option* const program = command.get_option_no_throw("command");
+  if (program == nullptr || program->count() == 0) return;
+  std::vector<std::string> unknown_options = command.remaining();
+  std::erase(unknown_options, "--");
+  if (!unknown_options.empty()) return;
+  const std::string& word = program->results().front();
+  throw CLI::ValidationError(absl::StrCat(
+      "unexpected argument \"", word.substr(0, word.find('\0')), "\" before --",
+      FindOption(command, "--also") == nullptr
+          ? ""
+          : "; each further key needs its own --also"));
+}
+
 }  // namespace
 
 void NormalizeValues(CLI::App& app) {
@@ -238,9 +253,15 @@ void ParseArguments(CLI::App& app, std::vector<std::string> words) {
     words.erase(words.begin());
     words.emplace_back("--help");
   }
-  if (!absl::StartsWith(words[0], "-"))
-    Prepare(FindCommand(app, words[0]), words);
-  ParseFlags(app, std::move(words));
+  if (absl::StartsWith(words[0], "-")) return ParseFlags(app, std::move(words));
+  const CLI::App& command = FindCommand(app, words[0]);
+  Prepare(command, words);
+  try {
+    ParseFlags(app, std::move(words));
+  } catch (const CLI::ExtrasError&) {
+    RefuseOperandBeforeProgram(command);
+    throw;
+  }
 }
 
 }  // namespace cachalot::tools
