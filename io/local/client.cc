@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
@@ -53,6 +54,14 @@ absl::Status ConnectError(const std::string& path, int error_number) {
 }
 
 absl::Status NoAgent(const std::vector<std::string>& paths) {
+  if (paths.size() == 1 && !absl::StrContains(paths[0], '/') &&
+      !absl::EndsWith(paths[0], ".sock")) {
+    return absl::UnavailableError(absl::StrCat(
+        "no agent is listening at ", paths[0],
+        ", which is read as the path of a socket: for a host, add the port of "
+        "its --clients, as in ",
+        paths[0], ":7947"));
+  }
   return absl::UnavailableError(absl::StrCat(
       "no agent is listening at ", absl::StrJoin(paths, " or "),
       absl::c_any_of(paths, IsSocketOfService)

@@ -145,6 +145,11 @@ TEST(NoAgentTest, ACommandSaysThatNobodyListens) {
             4);
 }
 
+TEST(NoAgentTest, AHostWithoutAPortIsNoReasonToStartAnAgent) {
+  EXPECT_THAT(Cachalot({"status", "--agent", "lock2"}).output,
+              HasSubstr("add the port of its --clients, as in lock2:7947"));
+}
+
 TEST(NoAgentTest, AnAgentWhoseSocketHasNoFolderSaysSo) {
   const CommandResult result =
       Cachalot({"agent", "--bind", "127.0.0.1:0", "--join", "127.0.0.1:7946",
