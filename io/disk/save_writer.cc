@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "io/os/quiet_thread.h"
 #include "io/telemetry/log_event.h"
 
@@ -54,6 +55,10 @@ struct SaveWriter::State {
 
   void Run();
   void CheckRoomIfDue();
+  void TellSaved(const Trouble& ended) const;
+  // Logs at most once in Options::repeat.
+  void TellUnsaved(Trouble& lasting, const absl::Status& cause,
+                   absl::string_view effect) const;
   void NoteWritten(SaveId save, absl::Duration took);
   void NoteFailed(const absl::Status& status);
   void GiveUp(const absl::Status& status);
@@ -62,6 +67,8 @@ struct SaveWriter::State {
   std::thread thread;                   // of the writer
   std::optional<Trouble> trouble;       // of the thread
   SteadyTime checked_at = SteadyNow();  // of the thread
+  // Of the thread: Options::check_room fails, although writes succeed.
+  std::optional<Trouble> shortage;
 
   // Held during the calls, so that Stop() can end them.
   std::mutex callback_mutex;
@@ -123,19 +130,48 @@ void SaveWriter::State::CheckRoomIfDue() {
   }
   checked_at = SteadyNow();
   absl::Status status = options.check_room();
+  if (status.ok() && shortage.has_value()) {
+    TellSaved(*shortage);
+    shortage.reset();
+  } else if (!status.ok()) {
+    if (!shortage.has_value()) shortage = Trouble();
+    ++shortage->failures;
+    TellUnsaved(*shortage, status,
+                "This member continues for now, but may fail at the next "
+                "election; free some space");
+  }
   const std::lock_guard<std::mutex> lock(mutex);
   room = std::move(status);
 }
 
+void SaveWriter::State::TellSaved(const Trouble& ended) const {
+  LogTo(options.log.get(), LogEvent::kMemorySaved, [&] {
+    return LogText{
+        absl::StrCat("saving to disk works again, after ", ended.failures,
+                     " failures"),
+        {{"failures", ended.failures},
+         {"unsaved_ms", absl::ToInt64Milliseconds(Since(ended.since))}}};
+  });
+}
+
+void SaveWriter::State::TellUnsaved(Trouble& lasting, const absl::Status& cause,
+                                    absl::string_view effect) const {
+  if (lasting.told_at.has_value() && Since(*lasting.told_at) < options.repeat)
+    return;
+  lasting.told_at = SteadyNow();
+  const std::string reason(cause.message());
+  LogTo(options.log.get(), LogEvent::kMemoryUnsaved, [&] {
+    return LogText{
+        absl::StrCat(reason, ". ", effect),
+        {{"reason", reason},
+         {"failures", lasting.failures},
+         {"unsaved_ms", absl::ToInt64Milliseconds(Since(lasting.since))}}};
+  });
+}
+
 void SaveWriter::State::NoteWritten(SaveId save, absl::Duration took) {
   if (trouble.has_value()) {
-    LogTo(options.log.get(), LogEvent::kMemorySaved, [&] {
-      return LogText{
-          absl::StrCat("saving to disk works again, after ", trouble->failures,
-                       " failures"),
-          {{"failures", trouble->failures},
-           {"unsaved_ms", absl::ToInt64Milliseconds(Since(trouble->since))}}};
-    });
+    TellSaved(*trouble);
     trouble.reset();
   }
   {
@@ -156,26 +192,15 @@ void SaveWriter::State::NoteFailed(const absl::Status& status) {
   ++trouble->failures;
   trouble->wait = is_first ? options.retry_min
                            : std::min(2 * trouble->wait, options.retry_max);
-  const std::string reason(status.message());
+  shortage.reset();
   {
     const std::lock_guard<std::mutex> lock(mutex);
     problem = status;
     room = absl::OkStatus();  // it must not outlast this problem
   }
-  if (trouble->told_at.has_value() &&
-      Since(*trouble->told_at) < options.repeat) {
-    return;
-  }
-  trouble->told_at = SteadyNow();
-  LogTo(options.log.get(), LogEvent::kMemoryUnsaved, [&] {
-    return LogText{
-        absl::StrCat(reason,
-                     ". Retrying; until then, this member acknowledges nothing "
-                     "that must be saved"),
-        {{"reason", reason},
-         {"failures", trouble->failures},
-         {"unsaved_ms", absl::ToInt64Milliseconds(Since(trouble->since))}}};
-  });
+  TellUnsaved(*trouble, status,
+              "Retrying; until then, this member acknowledges nothing that "
+              "must be saved");
 }
 
 void SaveWriter::State::GiveUp(const absl::Status& status) {

@@ -257,7 +257,7 @@ void LogObserver::LookAtSurvival() {
   }
   survival_told_ = std::move(survival);
   LogTo(log_, LogEvent::kSurvivalChanged, [&] {
-    return LogText{DescribeSurvival(*survival_told_),
+    return LogText{DescribeSurvival(*survival_told_, node_->id()),
                    {{"has_majority", survival_told_->has_majority},
                     {"deaths", survival_told_->deaths},
                     {"voters", uint64_t{survival_told_->voters.size()}},

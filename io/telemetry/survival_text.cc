@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "io/os/escape.h"
@@ -152,17 +153,21 @@ std::string DescribeDurability(const Survival& survival) {
       NamesOf(lacking, /*alive=*/true), ". Run three agents with --data-dir");
 }
 
-std::string DescribeSurvival(const Survival& survival) {
+std::string DescribeSurvival(const Survival& survival, NodeId reporter) {
   if (survival.voters.empty()) return "no voters are known yet";
   const size_t count = survival.voters.size();
   const uint64_t alive = survival.alive_count();
-  const std::string ratio =
-      absl::StrCat(alive, " of ", count, count == 1 ? " voter" : " voters",
-                   alive == 1 ? " is alive" : " are alive");
-  if (!survival.has_majority) {
-    return absl::StrCat("no quorum: ", ratio,
-                        "; missing: ", NamesOf(survival, /*alive=*/false));
-  }
+  const bool omits_reporter =
+      !reporter.IsNone() &&
+      absl::c_any_of(survival.voters, [&](const Survival::Voter& voter) {
+        return voter.id == reporter && !voter.is_alive;
+      });
+  const std::string shortage = absl::StrCat(
+      alive, " of ", count, count == 1 ? " voter" : " voters",
+      alive == 1 ? " is " : " are ",
+      omits_reporter ? "counted; not counted: " : "alive; missing: ",
+      NamesOf(survival, /*alive=*/false));
+  if (!survival.has_majority) return "no quorum: " + shortage;
   std::string words = absl::StrCat(
       "tolerates ", survival.deaths,
       survival.deaths == 1 ? " more failure: " : " more failures: ");
@@ -173,8 +178,7 @@ std::string DescribeSurvival(const Survival& survival) {
     absl::StrAppend(&words, "the voters are ",
                     NamesOf(survival, /*alive=*/true));
   } else {
-    absl::StrAppend(&words, ratio,
-                    "; missing: ", NamesOf(survival, /*alive=*/false));
+    words += shortage;
   }
   return words;
 }

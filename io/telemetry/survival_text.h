@@ -5,14 +5,17 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "engine/types/ids.h"
 #include "engine/types/observer.h"
 #include "engine/types/survival.h"
 
 namespace cachalot {
 
 // One line for people, with escaped names:
-// "tolerates 0 more failures: the only voter is n1".
-std::string DescribeSurvival(const Survival& survival);
+// "tolerates 0 more failures: the only voter is n1". `reporter` is the member
+// whose view this is. It is running, even if its disk keeps it from counting.
+std::string DescribeSurvival(const Survival& survival,
+                             NodeId reporter = NodeId());
 
 // One line, with escaped names; empty if no zone is known:
 // "a: 2 votes, loss tolerated; b: 3 votes, loss NOT tolerated".

@@ -12,7 +12,9 @@ import urllib.request
 sys.path.insert(0, os.getcwd())
 
 from tests.e2e.runbook import PROGRAM, RunbookTest  # noqa: E402
-from tests.released.survey import PATIENCE_S, Agent, await_true, free_address  # noqa: E402
+from tests.released.survey import (  # noqa: E402
+    PATIENCE_S, Agent, await_true, free_address, output_of,
+)
 from tests.runner.needs import skip_without  # noqa: E402
 
 MOUNT = 'mount -n -t tmpfs -o size=8m,mode=700 none "$0" && exec "$@"'
@@ -44,6 +46,9 @@ class SmallDiskAgent(Agent):
         except OSError as error:
             if error.errno != errno.ENOSPC:
                 raise
+
+    def table(self, command: str) -> str:
+        return output_of(PROGRAM, command, "--agent", self.socket)
 
     def survival(self) -> dict:
         return self.ask("status")["survival"]
@@ -79,7 +84,10 @@ class FullDiskTest(RunbookTest):
         self.assertEqual(survival["deaths"], 0)
         with urllib.request.urlopen(f"http://{full.http}/metrics", timeout=PATIENCE_S) as metrics:
             self.assertIn(b"\ncachalot_deaths_survived 0\n", metrics.read())
+        self.assertIn("2 of 3 voters are counted; not counted: n3\n", full.table("status"))
+        await_true("a line in the log", lambda: "free some space" in full.log.read_text())
         full.filler().unlink()
+        await_true("its end in the log", lambda: "works again" in full.log.read_text())
         await_true("the former tolerance", lambda: full.survival()["deaths"] == 1)
         await_true("the end of the report", lambda: not full.ask("status")["problems"])
 

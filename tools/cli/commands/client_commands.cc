@@ -249,7 +249,7 @@ ExitCode PrintStatus(const ClientOptions& options) {
   table.Add({"members alive",
              absl::StrCat(status.members_alive,
                           is_count_stale ? " when last heard" : "")});
-  table.Add({"cluster's voters", DescribeSurvival(status.survival)});
+  table.Add({"cluster's voters", DescribeSurvival(status.survival, status.id)});
   if (!status.survival.zones.empty())
     table.Add({"zones", DescribeZones(status.survival)});
   if (status.round_trip > absl::ZeroDuration()) {
