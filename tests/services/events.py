@@ -1,6 +1,7 @@
 """What happens to a service. An event only acts and waits; the judge decides."""
 
 import concurrent.futures
+import json
 import signal
 import time
 
@@ -66,6 +67,28 @@ def deploy(world):
             await_true("a request under way", lambda: restart_during_request(world, replica))
         else:
             restart(world, replica, signal.SIGTERM)
+
+
+def deploy_during_wait(world):
+    """A replica gets SIGTERM while a request waits for a lock, and answers 503 and not 409."""
+    replica, observer, key = world.replicas[-1], world.cluster.observer, "account/taken"
+
+    def has_waiter():
+        locks = json.loads(observer.run("locks", "--prefix", key, "--json").stdout or "{}")
+        return any(lock["waiters"] for lock in locks.get("locks", []))
+
+    # On a busy machine the wait can end before the signal arrives, so this is repeated.
+    def is_refused():
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answer = pool.submit(world.deposit, replica, "taken")
+            await_true("a request that waits", lambda: answer.done() or has_waiter())
+            if answer.done():
+                return False
+            restart(world, replica, signal.SIGTERM)
+        return answer.result() == 503
+
+    await_true("the lock", lambda: observer.run("try", key, "--ttl", "5m").returncode == 0)
+    await_true("the answer 503 to a waiting request", is_refused)
 
 
 def rolling_restart(world):
@@ -145,6 +168,7 @@ def stubborn_work(world):
 EVENTS = [
     first_start,
     deploy,
+    deploy_during_wait,
     rolling_restart,
     killed_cluster_leader,
     outage,

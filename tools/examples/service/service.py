@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import logging
 import os
+import queue
 import re
 import signal
 import sys
@@ -60,6 +61,19 @@ def exit_on_failure() -> Iterator[None]:
         os._exit(3)  # With this code, gunicorn stops instead of starting another worker.
 
 
+def drain_at_sigterm() -> None:
+    """A server calls its shutdown hook only after its last request, too late to end a wait."""
+    signals: queue.SimpleQueue[int] = queue.SimpleQueue()
+    server_handler: Any = signal.getsignal(signal.SIGTERM)
+
+    def handle(number: int, frame: Any) -> None:
+        signals.put(number)
+        server_handler(number, frame)
+
+    signal.signal(signal.SIGTERM, handle)
+    threading.Thread(target=lambda: (signals.get(), cluster.drain(25)), daemon=True).start()
+
+
 # For gunicorn. Its master reads `bind` and the two hooks from a separate copy of this module.
 bind = os.environ.get("LISTEN", "127.0.0.1:8080")
 
@@ -90,6 +104,7 @@ def post_worker_init(worker: Any) -> None:
             service.election.lead(service.schedule)
 
     threading.Thread(target=lead, daemon=True).start()
+    service.drain_at_sigterm()
     for number in signal.SIGINT, signal.SIGQUIT:  # Let requests finish, as at SIGTERM.
         signal.signal(number, worker.handle_exit)
 
@@ -130,6 +145,7 @@ async def lifespan(receive: Any, send: Any) -> None:
     await receive()
     async with cluster as client:
         leading = asyncio.create_task(lead())
+        drain_at_sigterm()
         await send({"type": "lifespan.startup.complete"})
         await receive()  # The server has stopped accepting, and has answered its requests.
         if not await client.drain(25):
