@@ -43,7 +43,7 @@ class Outages:
         self._had_problem = bool(stuck)
 
     def _warn(self, key: str, others: int, problem: str) -> None:
-        more = f", as do {others} other calls" if others else ""
+        more = {0: "", 1: ", as does 1 other call"}.get(others, f", as do {others} other calls")
         arguments = "still waiting for the lock %r%s: %s", key, more, problem
         self._aside.run(functools.partial(logger.warning, *arguments))
 
