@@ -26,8 +26,6 @@ type HeldLock struct {
 	key            string
 	token          Token
 	hasMinimumHold bool
-	ctx            context.Context // ends when reason is set
-	cancel         func(error)
 	isWatched      atomic.Bool   // the program will learn of a loss, so Close leaves the release to it
 	released       chan struct{} // closed when result is final
 	term           *term         // nil unless Lead has taken the lock
@@ -37,7 +35,9 @@ type HeldLock struct {
 	values []string
 	reason error
 	stage  releaseStage
-	result *wire.Reply // nil if the release came too late
+	result *wire.Reply     // nil if the release came too late
+	ctx    context.Context // nil until lossContext is called, which a short lock rarely needs
+	cancel func(error)     // ends ctx, if there is one
 }
 
 // releaseStage says whether a lock's release has begun, and whether the lock was valid then.
@@ -57,10 +57,10 @@ func newHeldLock(c *Coordinator, lease *holder.Lease) *HeldLock {
 		hasMinimumHold: lease.Terms.HoldAtLeast > 0,
 		released:       make(chan struct{}),
 		lease:          lease,
+		cancel:         func(error) {},
 		values:         make([]string, 1+len(lease.Claim.Also)),
 	}
 	copy(l.values, lease.Values)
-	l.ctx, l.cancel = withCause()
 	c.held[l.token] = l
 	if c.driver.onFailure == nil {
 		c.driver.onFailure = c.loseAll
@@ -100,7 +100,19 @@ func (l *HeldLock) Context() context.Context {
 		return l.term
 	}
 	l.isWatched.Store(true)
-	return lockContext{l.ctx, l}
+	return lockContext{l.lossContext(), l}
+}
+
+// lossContext returns a context that ends when reason is set.
+func (l *HeldLock) lossContext() context.Context {
+	l.coordinator.driver.mutex.Lock()
+	defer l.coordinator.driver.mutex.Unlock()
+	if l.ctx == nil {
+		if l.ctx, l.cancel = withCause(); l.reason != nil {
+			l.cancel(l.reason)
+		}
+	}
+	return l.ctx
 }
 
 // lockContext reads the clock when it is asked, because a timer may be late.

@@ -103,7 +103,7 @@ func (t *term) setInDanger(isInDanger bool) {
 
 // watch is the watchdog. It ends the context in time, and then the process if the work overruns.
 func (t *term) watch() {
-	lost, shuttingDown := t.lock.ctx.Done(), t.lock.coordinator.shuttingDown
+	lost, shuttingDown := t.lock.lossContext().Done(), t.lock.coordinator.shuttingDown
 	for {
 		status := t.check()
 		if status.isReleased || isClosed(t.returned) {

@@ -44,7 +44,7 @@ func TestDecodeAgreesWithEncodingJSON(t *testing.T) {
 
 // The garbage collector takes the largest part of a busy client's time. Parallel tests wait meanwhile.
 func TestAPairStaysWithinItsBudget(t *testing.T) {
-	const pairs, allocationsMax, bytesMax = 1000, 42, 2800
+	const pairs, allocationsMax, bytesMax = 1000, 39, 2700
 	client := coordinator(t, nil, startCluster(t, 1).agents[0].socket)
 	must(t, client.Connect())
 	var before, after runtime.MemStats

@@ -300,6 +300,17 @@ func TestTheContextEndsBeforeTheLease(t *testing.T) {
 }
 
 // Not parallel, because it moves the clock of all locks.
+func TestAContextThatIsFirstRequestedAfterTheReleaseHasEnded(t *testing.T) {
+	cluster := cachalot.NewTestCluster(nil)
+	defer cluster.Close()
+	lock, err := cluster.Acquire(context.Background(), "k", time.Minute, nil)
+	must(t, err)
+	must(t, lock.Release())
+	if lock.Context().Err() == nil {
+		t.Error("the context of a released lock has not ended")
+	}
+}
+
 func TestTheContextEndsAfterASuspend(t *testing.T) {
 	client := startCluster(t, 1).local(t, 0)
 	// The periodic check would end the context too, but never before it is due.
