@@ -35,11 +35,7 @@ cc_binary(
         "//tests:__subpackages__",
         "//tools:__subpackages__",
     ],
-    deps = [
-        # Do not sort.
-        "//tools/cli:cachalot_main",
-        "//tools/build:link_time_optimization",
-    ],
+    deps = ["//tools/cli:cachalot_main"],
 )
 
 # Three members that survive what is done to them.

@@ -40,15 +40,6 @@ config_setting(
     values = {"compilation_mode": "opt"},
 )
 
-# As the last of a program's `deps`, it overrides the -fno-lto of the rooms.
-cc_library(
-    name = "link_time_optimization",
-    linkopts = select({
-        ":opt": ["-flto=auto"],
-        "//conditions:default": [],
-    }),
-)
-
 _COMMON_HEADERS = [
     "absl/algorithm/container.h",
     "absl/container/btree_map.h",

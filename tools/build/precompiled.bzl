@@ -32,7 +32,6 @@ def _precompiled_header_impl(ctx):
     files = []
     flags = ""
     copying = ""
-    lto = ""
 
     # Not in other workspaces, whose toolchains are unknown.
     if "clang" not in toolchain.compiler_executable and not ctx.label.workspace_name:
@@ -40,14 +39,13 @@ def _precompiled_header_impl(ctx):
         ctx.actions.write(header, "".join(["#include <%s>\n" % name for name in ctx.attr.headers]))
         files = [header, _precompile(ctx, toolchain, header)]
         flags = "-include " + header.path
-        lto = "-flto -ffat-lto-objects"
 
         # A cross compiler has the `cpu` of this machine.
         if toolchain.cpu == "k8" and "aarch64" not in toolchain.compiler_executable:
             copying = "-mstringop-strategy=libcall"
     return [
         CcInfo(compilation_context = cc_common.create_compilation_context(headers = depset(files))),
-        platform_common.TemplateVariableInfo({"FAST_COPIES": copying, "FAT_LTO": lto, "PRECOMPILED": flags}),
+        platform_common.TemplateVariableInfo({"FAST_COPIES": copying, "PRECOMPILED": flags}),
     ]
 
 # A target that has this rule in `deps` and `toolchains` uses the headers with
@@ -55,8 +53,7 @@ def _precompiled_header_impl(ctx):
 # parses the headers as usual. With clang the variable is empty.
 #
 # With $(FAST_COPIES), g++ on x86-64 clears and copies a struct of a few hundred
-# bytes with the C library instead of `rep stos`, which is slow to start. With
-# $(FAT_LTO), it adds its intermediate code to the machine code of an object.
+# bytes with the C library instead of `rep stos`, which is slow to start.
 precompiled_header = rule(
     implementation = _precompiled_header_impl,
     attrs = {

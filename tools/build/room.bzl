@@ -64,22 +64,6 @@ _MORE_INLINING = [
     "-Wno-unused-command-line-argument",
 ]
 
-# //tools:cachalot optimizes these rooms together when it is linked. Other
-# programs, and the libraries, take their machine code as it is.
-_LINK_TIME = [name for name in _REQUEST_PATH if not name.startswith("sim/")] + [
-    "engine/base",
-    "engine/lifecycle",
-    "engine/types",
-    "io/net",
-    "io/telemetry",
-]
-
-def _in_opt(flags):
-    """The flags, for -c opt and a room of _LINK_TIME."""
-    if native.package_name() not in _LINK_TIME:
-        return []
-    return select({"//tools/build:opt": flags, "//conditions:default": []})
-
 def _optimization(is_hot):
     return select({
         # g++ is as fast with -Og as with -O0, and writes a third of the code.
@@ -196,8 +180,8 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
         name = name,
         srcs = select(sources),
         hdrs = hdrs,
-        copts = _optimization(package in _HOT) + _headers_or_inlining() + _in_opt(["$(FAT_LTO)"]) + copts,
-        linkopts = _in_opt(["-fno-lto"]) + linkopts,
+        copts = _optimization(package in _HOT) + _headers_or_inlining() + copts,
+        linkopts = linkopts,
         linkstatic = True,
         toolchains = [_precompiled()],
         deps = ABSEIL + [_precompiled()] + deps,

@@ -33,7 +33,6 @@ cc_binary(
         # Do not sort.
         "//tools/cli:cachalot_main",
         ":old_glibc",
-        "//tools/build:link_time_optimization",
     ],
 )
 
