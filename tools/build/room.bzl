@@ -75,7 +75,13 @@ def _optimization(is_hot):
         "//conditions:default": [],
     })
 
+# No lock request spends its time in these rooms or in tools/cli. An agent runs
+# much of their code when it starts, and that code then stays resident.
+_SMALL = ["tools/agent", "tools/agent/monitor", "tools/base"]
+
 def _headers_or_inlining():
+    if native.package_name() in _SMALL or native.package_name().startswith("tools/cli"):
+        return select({"//tools/build:opt": ["-Os"], "//conditions:default": ["$(PRECOMPILED)"]})
     if native.package_name() not in _REQUEST_PATH:
         return ["$(PRECOMPILED)"]
 
