@@ -15,6 +15,7 @@
 #include "absl/strings/strip.h"
 #include "io/local/access_rules.h"
 #include "io/local/path.h"
+#include "io/os/escape.h"
 #include "io/secure/key_ring.h"
 #include "io/secure/openssl_check.h"
 #include "tools/base/output.h"
