@@ -4,6 +4,7 @@ room_tests(
     name = "tests",
     deps = [
         "//engine/base:random",
+        "//engine/base",
         "//engine/types",
         "//io/api",
         "//io/discovery",
