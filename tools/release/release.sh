@@ -68,6 +68,10 @@ build_npm_package() (
   cd "${work}/node"
   export NODE_EXTRA_CA_CERTS="${NODE_EXTRA_CA_CERTS:-/etc/ssl/certs/ca-certificates.crt}"
   quietly npm ci --ignore-scripts --no-audit --no-fund
+  quietly npm run prepare
+  # npm warns everybody who installs a package that has the script `prepare`.
+  quietly npm pkg delete scripts
+  rm prepare.js
   quietly npm pack --pack-destination "${built}"
 )
 

@@ -83,6 +83,7 @@ archive/cachalot --no-such-flag || (($? == 2))
 [[ -s platform/cachalot/__init__.py && "$(platform/bin/cachalot --version)" == "$(archive/cachalot --version)" ]]
 echo '{}' > package.json
 npm install --offline --no-audit "${release}"/*.tgz
+jq -e '.scripts == null' node_modules/cachalot/package.json
 cp "${release}"/*[0-9].jar cachalot.jar
 jar --list --file "${release}"/*-sources.jar | grep -x cachalot/Client.java
 jar --list --file "${release}"/*-javadoc.jar | grep -x cachalot/Client.html
