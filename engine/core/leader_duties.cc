@@ -148,11 +148,12 @@ void LeaderDuties::ReviewVoters(NodeCore& core) {
   next_voter_review_ =
       core.now.slow + (core.consensus.HasLeavers() ? HurriedReviewInterval()
                                                    : VoterReviewInterval());
-  std::vector<NodeId> failing;
+  VoterReport report;
   for (const Survival::Voter& voter : FindSurvival(core).voters) {
-    if (!voter.is_alive) failing.push_back(voter.id);
+    if (!voter.is_alive) report.failing.push_back(voter.id);
+    if (voter.has_disk_problem) report.disk_problems.push_back(voter.id);
   }
-  core.roster.Report(core.id(), failing);
+  core.roster.Report(core.id(), std::move(report));
   const std::vector<Voter> learners = ChooseLearners(core);
   core.consensus.SetLearners(core.now.slow, learners);
   ReviewFeatures(core, learners);

@@ -147,7 +147,7 @@ struct NodeCore {
 
   // Fixed, but for the seeds and is_own_seed.
   NodeOptions options;
-  Profile profile;  // this node's own; follows from `options`
+  Profile profile;  // this node's own; follows from `options` and DiskChecked
   // The times of the current step, or of the last one. Neither part falls.
   Now now;
   // The wall clock minus the fast clock, in nanoseconds.

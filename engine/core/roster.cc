@@ -42,7 +42,10 @@ void Roster::Hear(const Envelope& envelope, bool on_stream,
                    [&](const auto& known) { return !is_needed(known.first); });
   }
   Profile& known = profiles_[envelope.from];
-  if (!on_stream) profile.zone = std::move(known.zone);
+  if (!on_stream) {
+    profile.zone = std::move(known.zone);
+    profile.has_disk_problem = known.has_disk_problem;
+  }
   if (profile.release == 0 && profile.features == known.features)
     profile.release = known.release;
   known = std::move(profile);
@@ -67,14 +70,20 @@ bool Roster::HasVoted(NodeId id) const {
                         [id](const Voter& voter) { return voter.id == id; });
 }
 
-void Roster::Report(NodeId leader, const std::vector<NodeId>& failing) {
-  reporter_ = failing.empty() ? NodeId() : leader;
-  failing_ = failing;
+void Roster::Report(NodeId leader, VoterReport report) {
+  const bool is_empty = report.failing.empty() && report.disk_problems.empty();
+  reporter_ = is_empty ? NodeId() : leader;
+  report_ = std::move(report);
 }
 
 absl::Span<const NodeId> Roster::FailingBy(NodeId leader) const {
   if (leader != reporter_) return {};
-  return failing_;
+  return report_.failing;
+}
+
+absl::Span<const NodeId> Roster::DiskProblemsBy(NodeId leader) const {
+  if (leader != reporter_) return {};
+  return report_.disk_problems;
 }
 
 }  // namespace cachalot

@@ -17,6 +17,12 @@ namespace cachalot {
 
 Profile ProfileOf(const NodeOptions& options);
 
+// What a leader says about the voters with each Append.
+struct VoterReport {
+  std::vector<NodeId> failing;        // Envelope::failing
+  std::vector<NodeId> disk_problems;  // Envelope::disk_problems
+};
+
 // What this node knows of other members beyond the member list: their profiles,
 // who has voted recently, and which voters the leader finds failing.
 //
@@ -39,9 +45,10 @@ class Roster {
   bool HasVoted(NodeId id) const;
 
   // Replaces the last report. `leader` may be this node.
-  void Report(NodeId leader, const std::vector<NodeId>& failing);
+  void Report(NodeId leader, VoterReport report);
   // Empty unless the last report is by `leader`.
   absl::Span<const NodeId> FailingBy(NodeId leader) const;
+  absl::Span<const NodeId> DiskProblemsBy(NodeId leader) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md
@@ -49,7 +56,7 @@ class Roster {
   absl::btree_map<NodeId, Profile> profiles_;
   std::vector<Voter> last_voters_;
   NodeId reporter_;
-  std::vector<NodeId> failing_;
+  VoterReport report_;
 };
 
 }  // namespace cachalot

@@ -97,9 +97,13 @@ void Sender::Send(NodeCore& core, const Witness& witness, Actions& actions,
   if (std::holds_alternative<Append>(envelope.message)) {
     const absl::Span<const NodeId> failing = core.roster.FailingBy(core.id());
     envelope.failing.assign(failing.begin(), failing.end());
+    const absl::Span<const NodeId> disks =
+        core.roster.DiskProblemsBy(core.id());
+    envelope.disk_problems.assign(disks.begin(), disks.end());
   }
   if (outgoing.channel == Outgoing::Channel::kDatagram) {
     envelope.profile.zone.clear();
+    envelope.profile.has_disk_problem = false;
   } else {
     witness.Stamp(envelope);
   }

@@ -56,6 +56,18 @@ bool LeadsWithoutSaving(const NodeCore& core) {
          consensus.SaveTime(core.now.slow) >= consensus.SavePatience();
 }
 
+// A voter tells the leader, and the leader tells the others: they may not have
+// heard the voter lately.
+bool HasDiskProblem(const NodeCore& core, NodeId voter) {
+  if (voter == core.id()) return core.profile.has_disk_problem;
+  if (core.consensus.leads()) {
+    return core.AnsweredLately(voter) &&
+           core.FindProfile(voter).has_disk_problem;
+  }
+  return absl::c_linear_search(
+      core.roster.DiskProblemsBy(core.consensus.leader()), voter);
+}
+
 // Members of one kind are eligible for a vote under the same conditions. A zone
 // needs its copies of the log, whoever of that kind ranks higher elsewhere.
 int KindOf(Profile profile) {
@@ -82,7 +94,7 @@ std::vector<Survival::Zone> FindZones(
   for (const std::string& name : names) {
     const auto remains = [&](NodeId id) {
       return absl::c_any_of(voters, [&](const Survival::Voter& voter) {
-        return voter.id == id && voter.is_alive && !voter.zone.empty() &&
+        return voter.id == id && voter.is_counted() && !voter.zone.empty() &&
                voter.zone != name;
       });
     };
@@ -255,7 +267,7 @@ std::vector<VoterHealth> JudgeVoters(const NodeCore& core, NodeId kicked) {
   return health;
 }
 
-Survival FindSurvival(const NodeCore& core, bool can_save) {
+Survival FindSurvival(const NodeCore& core) {
   Survival survival;
   const Configuration& configuration = core.consensus.configuration();
   const auto add = [&](const Voter& voter) {
@@ -267,9 +279,10 @@ Survival FindSurvival(const NodeCore& core, bool can_save) {
     added.is_outgoing = !absl::c_linear_search(configuration.voters, voter);
     added.zone = core.FindProfile(voter.id).zone;
     added.address = core.AddressOf(voter.id).value_or(voter.address);
+    added.has_disk_problem = HasDiskProblem(core, voter.id);
     if (voter.id == core.id()) {
       added.name = core.options.name;
-      added.is_alive = can_save && !LeadsWithoutSaving(core);
+      added.is_alive = !LeadsWithoutSaving(core);
       return;
     }
     const auto member = core.membership.others().find(voter.id);
@@ -316,12 +329,17 @@ Survival FindSurvival(const NodeCore& core, bool can_save) {
   if (!survival.voters.empty())
     survival.zones = FindZones(core, survival.voters);
   survival.has_majority = HasQuorum(configuration, is_alive);
-  if (!survival.has_majority) return survival;
+  const auto is_counted = [&survival](NodeId id) {
+    return absl::c_any_of(survival.voters, [id](const auto& voter) {
+      return voter.id == id && voter.is_counted();
+    });
+  };
+  if (!HasQuorum(configuration, is_counted)) return survival;
   // The worst case: all deaths hit the list that survives fewer of them.
-  const auto spare = [&is_alive](const std::vector<Voter>& voters) {
-    const auto alive = absl::c_count_if(
-        voters, [&](const Voter& voter) { return is_alive(voter.id); });
-    return static_cast<uint64_t>(alive) - MajorityOf(voters.size());
+  const auto spare = [&is_counted](const std::vector<Voter>& voters) {
+    const auto counted = absl::c_count_if(
+        voters, [&](const Voter& voter) { return is_counted(voter.id); });
+    return static_cast<uint64_t>(counted) - MajorityOf(voters.size());
   };
   survival.deaths = spare(configuration.voters);
   if (configuration.IsJoint()) {

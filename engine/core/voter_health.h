@@ -21,8 +21,7 @@ std::vector<Voter> ChooseLearners(NodeCore& core);
 std::vector<VoterHealth> JudgeVoters(const NodeCore& core, NodeId kicked);
 
 // How many voter failures the cluster tolerates, as far as this node knows.
-// Without `can_save`, this node does not count itself.
-Survival FindSurvival(const NodeCore& core, bool can_save = true);
+Survival FindSurvival(const NodeCore& core);
 
 }  // namespace cachalot
 

@@ -101,6 +101,8 @@ class Node {
 
   // If not, the driver hands in WallClockRead before other events.
   bool KnowsWallClock(const Now& now, int64_t nanoseconds) const;
+  // If this differs from what the driver finds, it hands in DiskChecked.
+  bool has_disk_problem() const { return core_.profile.has_disk_problem; }
 
   // --- For watching only ----------------------------------------------------
 
@@ -145,10 +147,7 @@ class Node {
   // How full the limits are, as far as this node knows.
   std::vector<LimitUse> ListLimits() const;
   // How many deaths the cluster survives. Local: it may lag behind the cluster.
-  // `can_save`: the driver knows of no problem with this node's disk.
-  Survival FindSurvival(bool can_save = true) const {
-    return cachalot::FindSurvival(core_, can_save);
-  }
+  Survival FindSurvival() const { return cachalot::FindSurvival(core_); }
   UpgradeStatus FindUpgrade() const {
     return FindUpgradeStatus(core_, has_table_copy());
   }
@@ -243,6 +242,7 @@ class Node {
   void Handle(const RecoveryOrdered&);
   void Handle(const DissolutionOrdered& event);
   void Handle(const WallClockRead& event);
+  void Handle(const DiskChecked& event);
   void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin);
   void ReceiveParcel(const Parcel& parcel, const FrameReceived& frame);
   void CountUndecodable(const absl::Status& error);

@@ -186,6 +186,10 @@ void Node::Handle(const WallClockRead& event) {
       core_.now.fast.nanoseconds();
 }
 
+void Node::Handle(const DiskChecked& event) {
+  core_.profile.has_disk_problem = event.has_problem;
+}
+
 // --- Messages ---------------------------------------------------------------
 
 void Node::CountUndecodable(const absl::Status& error) {
@@ -374,7 +378,8 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
             to_consensus(std::move(m));
             if (has_entries) SendAppendRepliesBack(core_, origin);
             if (from == core_.consensus.leader()) {
-              core_.roster.Report(from, envelope.failing);
+              core_.roster.Report(from,
+                                  {envelope.failing, envelope.disk_problems});
             }
           },
           [&](LeaveIntent&& m) {

@@ -119,11 +119,18 @@ struct WallClockRead {
   int64_t nanoseconds = 0;  // since 1970
 };
 
+// The disk has become full or has begun to fail or hang, or it works again.
+// Only the reported failure tolerance depends on this; StateSaved says what is
+// saved.
+struct DiskChecked {
+  bool has_problem = false;
+};
+
 using Event =
     std::variant<TimeAdvanced, TurnEnded, DatagramReceived, FrameReceived,
                  LinkChanged, SeedsResolved, StateSaved, RequestSubmitted,
                  RequestWithdrawn, LeaveRequested, RecoveryOrdered,
-                 WallClockRead, DissolutionOrdered, InitOrdered>;
+                 WallClockRead, DissolutionOrdered, InitOrdered, DiskChecked>;
 
 }  // namespace cachalot
 

@@ -28,6 +28,12 @@ struct Survival {
     std::string zone;  // empty if it names none, or has not been heard
     // A change that is under way removes it. Not sent to an agent's clients.
     bool is_outgoing = false;
+    // It answers, and reports a full or failing disk. It may still be alive in
+    // the above sense, because a journal reserves space, but fail an election.
+    bool has_disk_problem = false;
+
+    // Whether the tolerance of deaths and of lost zones may rest on it.
+    bool is_counted() const { return is_alive && !has_disk_problem; }
 
     friend bool operator==(const Voter&, const Voter&) = default;
   };
@@ -55,6 +61,7 @@ struct Survival {
   static constexpr size_t kZonesMax = 64;
 
   uint64_t alive_count() const;
+  uint64_t counted_count() const;
   uint64_t lacking_log_count() const;
 
   friend bool operator==(const Survival&, const Survival&) = default;

@@ -190,6 +190,11 @@ Promised FromStruct(Reader& reader, const wire::Promised* promised) {
 }
 
 Envelope FromTable(Reader& reader, const wire::Envelope& envelope) {
+  const auto voters = [&reader](const auto* ids, const char* field) {
+    return reader.Structs(
+        ids, 2 * limits::kVotersMax, field,
+        [](const wire::WideId& id) { return codec::ToId<NodeId>(&id); });
+  };
   Envelope result = {
       .cluster_name = envelope.cluster_name(),
       .cluster = codec::ToId<ClusterId>(envelope.cluster()),
@@ -203,9 +208,9 @@ Envelope FromTable(Reader& reader, const wire::Envelope& envelope) {
       .to_promised = FromStruct(reader, envelope.to_promised()),
       .profile = ToProfile(envelope.profile(), envelope.features()),
       .needs = envelope.needs(),
-      .failing = reader.Structs(
-          envelope.failing(), 2 * limits::kVotersMax, "failing",
-          [](const wire::WideId& id) { return codec::ToId<NodeId>(&id); })};
+      .failing = voters(envelope.failing(), "failing"),
+      .disk_problems = voters(envelope.disk_problems(), "disk_problems")};
+  result.profile.has_disk_problem = envelope.has_disk_problem();
   result.profile.release = envelope.release();
   result.token_clock = reader.TokenFloor(envelope.token_clock());
   if (envelope.zone() != nullptr) {
@@ -245,8 +250,9 @@ bool TakeChecksum(absl::string_view& bytes) {
 std::string Encode(const Envelope& envelope) {
   Writer writer(SizeHint(envelope.message));
   const UnionOfMessage message = ToUnion(writer, envelope.message);
-  const auto failing = writer.Structs(
-      envelope.failing, [](const NodeId& id) { return codec::ToWire(id); });
+  const auto to_wire = [](const NodeId& id) { return codec::ToWire(id); };
+  const auto failing = writer.Structs(envelope.failing, to_wire);
+  const auto disk_problems = writer.Structs(envelope.disk_problems, to_wire);
   const auto zone = writer.Text(envelope.profile.zone);
   const auto root = wire::CreateEnvelope(
       writer.builder(), VersionFor(envelope.needs),
@@ -262,7 +268,8 @@ std::string Encode(const Envelope& envelope) {
                         ToStruct(envelope.from_promised)),
       codec::UnlessNone(envelope.to_promised, ToStruct(envelope.to_promised)),
       FlagsOf(envelope.profile), envelope.profile.features, envelope.needs,
-      failing, zone, envelope.profile.release, envelope.token_clock.number());
+      failing, zone, envelope.profile.release, envelope.token_clock.number(),
+      envelope.profile.has_disk_problem, disk_problems);
   return WithChecksum(writer.Finish(root, wire::EnvelopeIdentifier()));
 }
 

@@ -510,6 +510,9 @@ struct Envelope {
   // The sender's wall clock plus its Memory::token_lead. None if it has no
   // lead, and in a message that IsRoutine().
   FencingToken token_clock;
+  // With an Append: the voters that report a disk problem. At most twice
+  // limits::kVotersMax.
+  std::vector<NodeId> disk_problems;
   Message message;
 
   friend bool operator==(const Envelope&, const Envelope&) = default;

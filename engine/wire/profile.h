@@ -26,6 +26,7 @@ struct Profile {
   // The three numbers of the release, a byte each. Zero before 0.11.0, and in a
   // message that IsRoutine().
   uint32_t release = 0;
+  bool has_disk_problem = false;  // DiskChecked; only on streams
 
   friend bool operator==(const Profile&, const Profile&) = default;
 };

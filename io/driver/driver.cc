@@ -212,6 +212,7 @@ void Driver::TakeTurn() {
       !node_->KnowsWallClock(now_, wall)) {
     Step(WallClockRead{wall});
   }
+  CheckDisk();
   StepLearnt();
   if (fork_guard_.IsForked()) return;
   if (node_->NextDeadline().IsDue(now_)) Step(TimeAdvanced{});
@@ -325,6 +326,15 @@ void Driver::WatchDisk() {
   });
 }
 
+void Driver::CheckDisk() {
+  if (save_writer_ == nullptr) return;
+  disk_problem_ = save_writer_->problem();
+  if (disk_problem_.ok() && told_of_disk_.has_value())
+    disk_problem_ = absl::UnavailableError(kDiskDoesNotAnswer);
+  const bool has_problem = !disk_problem_.ok();
+  if (node_->has_disk_problem() != has_problem) Step(DiskChecked{has_problem});
+}
+
 std::vector<std::string> Driver::UnclaimedValues() const {
   if (value_files_ == nullptr) return {};
   return value_files_->unclaimed();
@@ -370,13 +380,6 @@ Measures Driver::measures() const {
 
 SaveTimes Driver::save_times() const {
   return save_writer_ == nullptr ? SaveTimes() : save_writer_->times();
-}
-
-absl::Status Driver::DiskProblem() const {
-  if (save_writer_ == nullptr) return absl::OkStatus();
-  const absl::Status problem = save_writer_->problem();
-  if (!problem.ok() || !told_of_disk_.has_value()) return problem;
-  return absl::UnavailableError(kDiskDoesNotAnswer);
 }
 
 void Driver::OnBytesRead() { now_ = clock_.Read(); }

@@ -112,7 +112,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
     return transport_->stats();
   }
   std::vector<std::string> Problems() const override;
-  absl::Status DiskProblem() const override;
+  absl::Status DiskProblem() const override { return disk_problem_; }
   std::vector<std::string> UnclaimedValues() const override;
   SaveTimes save_times() const override;
   std::optional<absl::Time> saved_at() const override { return saved_at_; }
@@ -138,6 +138,8 @@ class Driver : public NodeDriver, private Transport::Receiver {
   void Save(SaveState&& order);
   // Tells that the disk does not answer.
   void WatchDisk();
+  // Updates DiskProblem(), and tells the node of a change.
+  void CheckDisk();
   void StopWriters();
 
   // Tells what the node has refused of `from` since `before`.
@@ -174,8 +176,9 @@ class Driver : public NodeDriver, private Transport::Receiver {
   Actions spare_actions_;        // the same
   SaveQueue saves_;
   std::optional<FastInstant> told_of_disk_;  // of the save that waits now
-  bool has_stepped_ = false;                 // in this turn
-  bool is_processing_ = false;               // within Process()
+  absl::Status disk_problem_;
+  bool has_stepped_ = false;    // in this turn
+  bool is_processing_ = false;  // within Process()
 
   bool keeps_log_ = false;                         // constant after Create()
   std::optional<absl::Time> saved_at_;             // the same

@@ -180,7 +180,7 @@ AgentStatus NodeDriver::Status() {
                      awaits_restarts ? node.FindLoss().missing : 0},
       .seeds = node.options().seeds,
       .session_ttl_max = node.FindSessionTtlMax(),
-      .survival = voter_names_.Complete(node.FindSurvival(DiskProblem().ok())),
+      .survival = voter_names_.Complete(node.FindSurvival()),
       .outage = voter_names_.Complete(node.FindOutage()),
       .locks = node.table().lock_count() - node.table().CountAnchors(),
       .elections_won = node.consensus().counters().elections_won,
@@ -253,6 +253,10 @@ AgentStatus NodeDriver::Status() {
                                              .other = cluster,
                                              .address = contact.address,
                                              .merges = contact.merges}));
+  }
+  if (std::string disks = DescribeDiskProblems(status.survival, status.id);
+      !disks.empty()) {
+    status.problems.push_back(std::move(disks));
   }
   if (std::string missing = DescribeMissingFounders(node); !missing.empty()) {
     status.problems.push_back(std::move(missing));

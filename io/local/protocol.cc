@@ -255,7 +255,8 @@ Survival ToSurvival(Reader& reader, const local::wire::Survival* survival) {
                     .address = ToAddress(voter.address()),
                     .is_alive = voter.is_alive(),
                     .lacks_log = voter.lacks_log(),
-                    .zone = reader.Text(voter.zone(), kTextBytesMax, "zone")};
+                    .zone = reader.Text(voter.zone(), kTextBytesMax, "zone"),
+                    .has_disk_problem = voter.has_disk_problem()};
           }),
       .has_majority = survival->has_majority(),
       .deaths = survival->deaths(),

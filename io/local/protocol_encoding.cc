@@ -196,9 +196,9 @@ Offset<local::wire::Survival> ToWire(Writer& writer, const Survival& survival) {
     const auto zone = writer.Text(voter.zone);
     const local::wire::WideId id = ToWire(voter.id);
     const local::wire::Address address = ToWire(voter.address);
-    voters.push_back(local::wire::CreateVoter(writer.builder(), &id, name,
-                                              &address, voter.is_alive,
-                                              voter.lacks_log, zone));
+    voters.push_back(local::wire::CreateVoter(
+        writer.builder(), &id, name, &address, voter.is_alive, voter.lacks_log,
+        zone, voter.has_disk_problem));
   }
   std::vector<Offset<local::wire::Zone>> zones;
   for (const Survival::Zone& zone : survival.zones) {

@@ -81,14 +81,16 @@ bool HasVote(const AgentStatus& status) {
       [&](const Survival::Voter& voter) { return voter.id == status.id; });
 }
 
-// A voter that cannot save is not counted, so the quorum does not rest on it.
+// A voter that cannot save may stop if the counted voters are a quorum.
 bool IsNeededForQuorum(const AgentStatus& status) {
   const Survival& survival = status.survival;
   const bool is_counted =
       absl::c_any_of(survival.voters, [&](const Survival::Voter& voter) {
-        return voter.id == status.id && voter.is_alive;
+        return voter.id == status.id && voter.is_counted();
       });
-  return !survival.has_majority || (is_counted && survival.deaths == 0);
+  if (!survival.has_majority) return true;
+  return is_counted ? survival.deaths == 0
+                    : 2 * survival.counted_count() <= survival.voters.size();
 }
 
 Answer RefuseToLeave(absl::string_view reason) {

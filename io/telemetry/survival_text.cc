@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -21,10 +22,10 @@ std::string NameOfVoter(const auto& voter, bool may_use_address = true) {
                                                     : voter.id.ToShortString();
 }
 
-std::string NamesOf(const Survival& survival, bool alive) {
+std::string NamesOf(const Survival& survival, auto is_wanted) {
   std::string names;
   for (const Survival::Voter& voter : survival.voters) {
-    if (voter.is_alive != alive) continue;
+    if (!std::invoke(is_wanted, voter)) continue;
     if (!names.empty()) names += ", ";
     names += NameOfVoter(voter);
   }
@@ -141,46 +142,46 @@ std::string DescribeMissingZone(const Survival& survival,
 }
 
 std::string DescribeDurability(const Survival& survival) {
-  Survival lacking;
-  for (Survival::Voter voter : survival.voters) {
-    voter.is_alive = true;
-    if (voter.lacks_log) lacking.voters.push_back(voter);
-  }
-  if (lacking.voters.empty()) return "";
+  const std::string lacking = NamesOf(survival, &Survival::Voter::lacks_log);
+  if (lacking.empty()) return "";
   return absl::StrCat(
       "locks and values may not survive a power failure, because these voters "
       "have no data directory: ",
-      NamesOf(lacking, /*alive=*/true), ". Run three agents with --data-dir");
+      lacking, ". Run three agents with --data-dir");
+}
+
+std::string DescribeDiskProblems(const Survival& survival, NodeId reporter) {
+  const std::string others = NamesOf(survival, [&](const auto& voter) {
+    return voter.has_disk_problem && voter.id != reporter;
+  });
+  if (others.empty()) return "";
+  return absl::StrCat(
+      "the failure tolerance omits voters whose disk is full or failing: ",
+      others, ". Run `cachalot status` there for the cause");
 }
 
 std::string DescribeSurvival(const Survival& survival, NodeId reporter) {
   if (survival.voters.empty()) return "no voters are known yet";
   const size_t count = survival.voters.size();
-  const uint64_t alive = survival.alive_count();
-  const bool omits_reporter =
-      !reporter.IsNone() &&
+  const uint64_t counted = survival.counted_count();
+  const bool omits_running_voter =
       absl::c_any_of(survival.voters, [&](const Survival::Voter& voter) {
-        return voter.id == reporter && !voter.is_alive;
+        return voter.has_disk_problem ||
+               (!reporter.IsNone() && voter.id == reporter && !voter.is_alive);
       });
   const std::string shortage = absl::StrCat(
-      alive, " of ", count, count == 1 ? " voter" : " voters",
-      alive == 1 ? " is " : " are ",
-      omits_reporter ? "counted; not counted: " : "alive; missing: ",
-      NamesOf(survival, /*alive=*/false));
+      counted, " of ", count, count == 1 ? " voter" : " voters",
+      counted == 1 ? " is " : " are ",
+      omits_running_voter ? "counted; not counted: " : "alive; missing: ",
+      NamesOf(survival, std::not_fn(&Survival::Voter::is_counted)));
   if (!survival.has_majority) return "no quorum: " + shortage;
-  std::string words = absl::StrCat(
+  const std::string tolerance = absl::StrCat(
       "tolerates ", survival.deaths,
       survival.deaths == 1 ? " more failure: " : " more failures: ");
-  if (count == 1) {
-    absl::StrAppend(&words, "the only voter is ",
-                    NamesOf(survival, /*alive=*/true));
-  } else if (alive == count) {
-    absl::StrAppend(&words, "the voters are ",
-                    NamesOf(survival, /*alive=*/true));
-  } else {
-    words += shortage;
-  }
-  return words;
+  if (counted < count) return tolerance + shortage;
+  return absl::StrCat(tolerance,
+                      count == 1 ? "the only voter is " : "the voters are ",
+                      NamesOf(survival, &Survival::Voter::is_counted));
 }
 
 std::string DescribeSplit(const SplitFound& split) {

@@ -29,6 +29,10 @@ std::string DescribeMissingZone(const Survival& survival,
 // there are none.
 std::string DescribeDurability(const Survival& survival);
 
+// Which voters besides `reporter` have a disk problem, with escaped names;
+// empty if there are none.
+std::string DescribeDiskProblems(const Survival& survival, NodeId reporter);
+
 // Why no leader is known, and what to do about it, with escaped names. Empty
 // for Outage::Kind::kNone; at most kOutageTextBytesMax.
 std::string DescribeOutage(const Outage& outage);

@@ -206,6 +206,25 @@ void FillAVotersDisk(Stage& stage) {
   Rejoin(stage, host);
 }
 
+// Saves succeed, so only the voter itself can find that its disk is full.
+void LeaveAVoterOnlyItsReserve(Stage& stage) {
+  // The leader reviews the voters, and then sends a heartbeat.
+  constexpr absl::Duration kReportMax = absl::Seconds(3);
+  World& world = stage.world();
+  const uint64_t deaths = LeaderOf(stage).FindSurvival().deaths;
+  for (const HostId host : {PickFollowingVoter(stage), FindSoleLeader(world)}) {
+    world.FillDiskButReserve(host, kReportMax);
+    stage.Wait(kReportMax - Stage::kPrompt);
+    for (const HostId other : world.hosts()) {
+      const Survival shown = world.node(other)->FindSurvival();
+      stage.Demand(shown.deaths == deaths - 1 && shown.has_majority &&
+                       shown.alive_count() == shown.voters.size(),
+                   "all show the lower tolerance, and no voter as dead");
+    }
+    stage.AwaitNone("all show the former tolerance", kReportMax, FindFalseView);
+  }
+}
+
 void StartUnderAnotherName(Stage& stage) {
   World& world = stage.world();
   const std::vector<HostId> hosts = stage.ListFollowers();
@@ -252,6 +271,7 @@ std::vector<Episode> ListOutageEpisodes() {
           {"relay", CutALinkToTheLeader},
           {"pause", PauseAFollower},
           {"full disk", FillAVotersDisk},
+          {"reserved space", LeaveAVoterOnlyItsReserve},
           {"other name", StartUnderAnotherName}};
 }
 

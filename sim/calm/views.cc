@@ -25,7 +25,7 @@ bool ShowsTolerance(const World& world, const Survival& shown,
   for (const Survival::Voter& voter : shown.voters) {
     const Node* const node = FindRunning(world, voter.id);
     if (!leader.IsVoter(voter.id) || voter.is_alive != (node != nullptr) ||
-        voter.lacks_log || voter.is_outgoing)
+        voter.lacks_log || voter.is_outgoing || voter.has_disk_problem)
       return false;
     if (node == nullptr) continue;
     ++alive;

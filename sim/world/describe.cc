@@ -359,6 +359,10 @@ std::string Describer::Describe(const Event& event) const {
             return e.comes_back ? "is asked to pause" : "is asked to leave";
           },
           [](const WallClockRead&) -> std::string { return ""; },
+          [](const DiskChecked& e) -> std::string {
+            return e.has_problem ? "finds a problem with its disk"
+                                 : "finds that its disk works again";
+          },
           [](const DissolutionOrdered&) -> std::string {
             return "is told to dissolve its cluster";
           },

@@ -92,6 +92,11 @@ class Disk {
   // No save that is ordered from now on is done before `until`.
   void Fill(RealInstant until) { full_until_ = until; }
   RealInstant full_until() const { return full_until_; }
+  // The disk is full until then, but saves use the journal's reserved space.
+  void LeaveOnlyReserve(RealInstant until) { only_reserve_until_ = until; }
+  bool HasProblem(RealInstant now) const {
+    return now < full_until_ || now < only_reserve_until_;
+  }
   // How often the disk returns other bytes than it was given, after a crash:
   // with a bit that differs, a sector of zeros or from elsewhere, or a whole
   // record in the wrong place.
@@ -125,6 +130,7 @@ class Disk {
   bool writes_bytes_;
   uint64_t bytes_per_second_ = 0;
   RealInstant full_until_;
+  RealInstant only_reserve_until_;
   Rate rot_;
   bool has_rotted_ = false;
   CrashingFiles files_;

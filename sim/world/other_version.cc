@@ -33,6 +33,8 @@ std::string AsRelease0100(const std::string& bytes) {
   Envelope envelope = Decode(bytes).value();
   envelope.profile.release = 0;
   envelope.token_clock = FencingToken();
+  envelope.profile.has_disk_problem = false;
+  envelope.disk_problems.clear();
   std::visit(
       Overloaded{
           [](PushPull& list) {

@@ -214,6 +214,7 @@ void TraceHash::Add(const Event& event) {
           [this](const WallClockRead& read) {
             Add(static_cast<uint64_t>(read.nanoseconds));
           },
+          [this](const DiskChecked& disk) { Add(uint64_t{disk.has_problem}); },
           [](const DissolutionOrdered&) {},
           [](const InitOrdered&) {},
           [](const RecoveryOrdered&) {},

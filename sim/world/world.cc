@@ -344,6 +344,12 @@ void World::FillDisk(HostId id, absl::Duration time) {
   At(id).disk.Fill(now_ + time);
 }
 
+void World::FillDiskButReserve(HostId id, absl::Duration time) {
+  NoteIntervention(id, absl::StrCat("has only reserved disk space for ",
+                                    absl::FormatDuration(time)));
+  At(id).disk.LeaveOnlyReserve(now_ + time);
+}
+
 void World::SlowDisk(HostId id, Delay delay) { At(id).disk.set_delay(delay); }
 
 void World::SpeedUpDisk(HostId id) {
@@ -527,6 +533,9 @@ void World::Handle(const TurnDue& due) {
       WallClockOf(due.host) - absl::ToInt64Nanoseconds(now_ - read_at_);
   if (!host.node->KnowsWallClock(now, wall))
     Step(due.host, now, WallClockRead{wall});
+  const bool has_disk_problem = host.disk.HasProblem(now_);
+  if (host.node->has_disk_problem() != has_disk_problem)
+    Step(due.host, now, DiskChecked{has_disk_problem});
   StepBatch(due.host, now, batch);
   if (host.options.is_driven) {
     for (Watcher* watcher : watchers_) {

@@ -201,6 +201,8 @@ class World {
   }
   void GiveUpLog(HostId host) { At(host).disk.GiveUpLog(); }
   void FillDisk(HostId host, absl::Duration time);
+  // The same, but saves succeed, because the journal has reserved space.
+  void FillDiskButReserve(HostId host, absl::Duration time);
   void SlowDisk(HostId host, Delay delay);
   void SpeedUpDisk(HostId host);  // to what its options say
   void SetClockRates(HostId host, int64_t slow_ppm, int64_t fast_ppm);

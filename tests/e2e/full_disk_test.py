@@ -50,6 +50,10 @@ class SmallDiskAgent(Agent):
     def table(self, command: str) -> str:
         return output_of(PROGRAM, command, "--agent", self.socket)
 
+    def metrics(self) -> bytes:
+        with urllib.request.urlopen(f"http://{self.http}/metrics", timeout=PATIENCE_S) as response:
+            return response.read()
+
     def survival(self) -> dict:
         return self.ask("status")["survival"]
 
@@ -78,33 +82,51 @@ class FullDiskTest(RunbookTest):
         await_true("the report of the full disk", is_reported)
         return status
 
-    def test_an_idle_voter_omits_itself_until_its_disk_has_room(self) -> None:
-        full = self.start_on_small_disks(3)[2]
-        survival = self.fill_until_reported(full)["survival"]
-        self.assertEqual(survival["deaths"], 0)
-        with urllib.request.urlopen(f"http://{full.http}/metrics", timeout=PATIENCE_S) as metrics:
-            self.assertIn(b"\ncachalot_deaths_survived 0\n", metrics.read())
-        self.assertIn("2 of 3 voters are counted; not counted: n3\n", full.table("status"))
+    def test_all_omit_an_idle_voter_until_its_disk_has_room(self) -> None:
+        agents = self.start_on_small_disks(3)
+        first, _, full = agents
+        self.assertEqual(self.fill_until_reported(full)["survival"]["deaths"], 0)
+        for agent in agents:
+            await_true("the lower tolerance", lambda at=agent: at.survival()["deaths"] == 0)
+            self.assertIn(b"\ncachalot_deaths_survived 0\n", agent.metrics())
+            self.assertIn("2 of 3 voters are counted; not counted: n3\n", agent.table("status"))
+        self.assertIn("disk is full or failing: n3.", first.table("status"))
+        self.assertIn("its vote is needed", first.run("stop").stdout)
         await_true("a line in the log", lambda: "free some space" in full.log.read_text())
         full.filler().unlink()
         await_true("its end in the log", lambda: "works again" in full.log.read_text())
-        await_true("the former tolerance", lambda: full.survival()["deaths"] == 1)
-        await_true("the end of the report", lambda: not full.ask("status")["problems"])
+        for agent in agents:
+            await_true("the former tolerance", lambda at=agent: at.survival()["deaths"] == 1)
+            await_true("the end of the report", lambda at=agent: not at.ask("status")["problems"])
 
-    def test_the_others_omit_a_voter_whose_write_has_failed_and_it_may_stop(self) -> None:
+    def test_a_voter_whose_write_has_failed_may_stop(self) -> None:
         first, second, full = self.start_on_small_disks(3)
         self.fill_until_reported(full)
 
-        def is_omitted() -> bool:
+        def has_failed() -> bool:
             first.run("run", "k", "--", PROGRAM, "value", "k", "--set", "v" * 4000, "--stay")
-            return all(agent.survival()["deaths"] == 0 for agent in (first, second))
+            return all(agent.survival()["voters_alive"] == 2 for agent in (first, second))
 
-        await_true("the lower tolerance at the others", is_omitted)
+        await_true("the failed write", has_failed)
         await_true("the stop", lambda: full.run("stop").returncode == 0)
 
-    def test_the_only_voter_has_no_quorum(self) -> None:
+    def test_a_voter_may_not_stop_if_another_disk_is_full_too(self) -> None:
+        _, second, third = self.start_on_small_disks(3)
+        for agent in second, third:
+            self.fill_until_reported(agent)
+        await_true("the report", lambda: "1 of 3 voters is counted" in third.table("status"))
+        self.assertIn("its vote is needed", third.run("stop").stdout)
+
+    def test_the_only_voter_has_no_quorum_once_a_write_has_failed(self) -> None:
         (full,) = self.start_on_small_disks(1)
-        self.assertFalse(self.fill_until_reported(full)["survival"]["has_majority"])
+        self.fill_until_reported(full)
+        value = [PROGRAM, "value", "k", "--set", "v" * 4000, "--stay"]
+
+        def has_failed() -> bool:
+            full.run("run", "k", "--wait", "1s", "--", *value)
+            return not full.survival()["has_majority"]
+
+        await_true("the failed write", has_failed)
 
 
 if __name__ == "__main__":

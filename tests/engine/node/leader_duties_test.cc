@@ -207,7 +207,7 @@ TEST_F(LeaderDutiesTest, ReportsAFailingVoterAtItsNextReview) {
 
 TEST_F(LeaderDutiesTest, AFollowerKeepsTheReportOfItsLeader) {
   Follow({1, 2, 3});
-  core_.roster.Report(kOther, {Id(3)});
+  core_.roster.Report(kOther, {.failing = {Id(3)}});
   duties_.ReviewVoters(core_);
   EXPECT_EQ(core_.roster.FailingBy(kOther).size(), 1);
 }

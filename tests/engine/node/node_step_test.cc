@@ -273,6 +273,24 @@ TEST_F(NodeMessagesTest, TakesFailingVotersAndTheTokenClockFromTheEnvelope) {
   EXPECT_GT(node_->memory().token_lead, 0);
 }
 
+TEST_F(NodeMessagesTest, DiskProblemsLowerTheToleranceButLeaveTheQuorum) {
+  ASSERT_EQ(node_->FindSurvival().deaths, 1);
+  Envelope heartbeat = From(2, Committed());
+  heartbeat.disk_problems = {Id(3)};
+  Deliver(Frame(heartbeat));
+  EXPECT_EQ(node_->FindSurvival().deaths, 0);
+  Deliver(DiskChecked{.has_problem = true});
+  const Survival survival = node_->FindSurvival();
+  EXPECT_EQ(survival.deaths, 0);
+  EXPECT_EQ(survival.counted_count(), 1);
+  EXPECT_EQ(survival.alive_count(), 3);
+  EXPECT_TRUE(survival.has_majority);
+
+  Deliver(DiskChecked{.has_problem = false});
+  Hear(2, Committed());
+  EXPECT_EQ(node_->FindSurvival().deaths, 1);
+}
+
 TEST_F(NodeMessagesTest, TheObserverLearnsWhereAMemberWasHeard) {
   const auto before = Observed<MemberHeard>().size();
   Hear(3, Ping());

@@ -68,6 +68,7 @@ TEST_F(SenderTest, TheLogNamesTheFeaturesThatItNeeds) {
 
 TEST_F(SenderTest, FrequentAndFullMessagesOmitWhatOthersCarry) {
   core_.profile.zone = "east";
+  core_.profile.has_disk_problem = true;
   core_.token_lead = 500;
   const Envelope rare = Wrap(Ping());
   EXPECT_TRUE(rare.profile == core_.profile);
@@ -75,6 +76,7 @@ TEST_F(SenderTest, FrequentAndFullMessagesOmitWhatOthersCarry) {
   EXPECT_EQ(Wrap(Append()).profile.release, 0);
   const Envelope full = Wrap(PingRequest(), Outgoing::Channel::kDatagram);
   EXPECT_TRUE(full.profile.release == 0 && full.profile.zone.empty());
+  EXPECT_FALSE(full.profile.has_disk_problem);
 
   const auto hear = [this](const Envelope& envelope, bool on_stream) {
     core_.roster.Hear(envelope, on_stream, [](NodeId) { return true; });
@@ -104,9 +106,12 @@ TEST_F(SenderTest, AnIntroductionDescribesTheCluster) {
 }
 
 TEST_F(SenderTest, OnlyAppendsNameTheFailingVoters) {
-  core_.roster.Report(kSelf, {Id(3)});
-  EXPECT_TRUE(Wrap(Append()).failing == std::vector{Id(3)});
-  EXPECT_TRUE(Wrap(Ping()).failing.empty());
+  core_.roster.Report(kSelf, {.failing = {Id(3)}, .disk_problems = {Id(2)}});
+  const Envelope append = Wrap(Append());
+  EXPECT_TRUE(append.failing == std::vector{Id(3)});
+  EXPECT_TRUE(append.disk_problems == std::vector{Id(2)});
+  const Envelope ping = Wrap(Ping());
+  EXPECT_TRUE(ping.failing.empty() && ping.disk_problems.empty());
 }
 
 TEST_F(SenderTest, ADetourOverridesTheAddressOfARequest) {

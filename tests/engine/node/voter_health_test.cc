@@ -132,10 +132,29 @@ TEST_F(VoterHealthTest, DuringAChangeTheWeakerListDecides) {
   EXPECT_EQ(survival.voters.size(), 6);
   EXPECT_TRUE(survival.voters[0].is_outgoing);
   EXPECT_EQ(survival.deaths, 1);
-  core_.roster.Report(Id(4), {Id(3)});
+  core_.roster.Report(Id(4), {.failing = {Id(3)}});
   EXPECT_EQ(FindSurvival(core_).deaths, 1) << "only the leader's report counts";
-  core_.roster.Report(kOther, {Id(3)});
+  core_.roster.Report(kOther, {.failing = {Id(3)}});
   EXPECT_EQ(FindSurvival(core_).deaths, 0);
+}
+
+TEST_F(VoterHealthTest, TheLeaderOmitsAVoterThatReportsADiskProblem) {
+  Lead({2, 3});
+  Announce(2, Announced({.zone = "a"}));
+  Announce(3, Announced({.zone = "b"}));
+  core_.options.zone = core_.profile.zone = "c";
+  ASSERT_EQ(FindSurvival(core_).deaths, 1);
+  ASSERT_TRUE(FindSurvival(core_).zones.at(0).is_loss_tolerated);
+  Announce(3, Announced({.zone = "b", .has_disk_problem = true}));
+  const Survival survival = FindSurvival(core_);
+  EXPECT_TRUE(survival.voters.at(2).is_alive);
+  EXPECT_EQ(survival.deaths, 0);
+  EXPECT_FALSE(survival.zones.at(0).is_loss_tolerated);
+  EXPECT_TRUE(survival.zones.at(1).is_loss_tolerated);
+  answering_ = {2};
+  Replicate(absl::Seconds(5));
+  EXPECT_FALSE(FindSurvival(core_).voters.at(2).has_disk_problem)
+      << "a silent voter is missing, whatever it has reported";
 }
 
 TEST_F(VoterHealthTest, ListsTheZonesOfVotersAndOfLiveMembers) {

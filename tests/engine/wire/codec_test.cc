@@ -125,6 +125,8 @@ TEST(CodecTest, FactsTakeNoMoreThanTheySay) {
       envelope.from_found = envelope.from_promised = envelope.to_promised = {};
       envelope.from_process = envelope.to_process = envelope.needs = 0;
       envelope.failing.clear();
+      envelope.disk_problems.clear();
+      envelope.profile.has_disk_problem = false;
       envelope.profile.zone.clear();
       if (auto* const ping = std::get_if<Ping>(&envelope.message)) {
         ping->leader_trip = ping->quorum_trip = absl::ZeroDuration();

@@ -23,6 +23,7 @@ Envelope MessageGenerator::DrawEnvelope(size_t kind) {
           .needs = DrawBool() ? static_cast<uint32_t>(DrawBits()) : 0,
           .failing = std::vector<NodeId>(Below(3), DrawNode()),
           .token_clock = DrawTokenUpTo(limits::kTokenFloorMax),
+          .disk_problems = std::vector<NodeId>(Below(3), DrawNode()),
           .message = DrawMessage(kind)};
 }
 
@@ -30,6 +31,7 @@ Profile MessageGenerator::DrawProfile() {
   const auto flags = static_cast<uint8_t>(DrawBits());
   Profile profile = ToProfile(flags, static_cast<uint32_t>(DrawBits()));
   profile.zone = DrawBytes(0, limits::kZoneBytesMax);
+  profile.has_disk_problem = DrawBool();
   profile.release = static_cast<uint32_t>(DrawBits());
   return profile;
 }

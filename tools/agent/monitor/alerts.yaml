@@ -43,7 +43,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} leads a cluster that cannot tolerate another voter failure"
-          action: "Run `cachalot members --all`, and start those that are missing."
+          action: "Run `cachalot status` there. Start the voters that are missing, or repair the disks that it names."
       - alert: CachalotZoneLossNotTolerated
         # A cluster in one zone has no choice.
         expr: >-
