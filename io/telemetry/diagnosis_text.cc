@@ -81,9 +81,10 @@ std::vector<std::string> DescribeDiagnosis(const Diagnosis& diagnosis,
   }
   if (diagnosis.save_time >= kSlowSave) {
     problems.push_back(
-        absl::StrCat("a sync of this member's disk takes ",
+        absl::StrCat("saving to this member's disk takes ",
                      InMilliseconds(diagnosis.save_time),
-                     ": move its directory to a faster or less busy disk"));
+                     ": unless that disk is full, move the member's directory "
+                     "to a faster or less busy disk"));
   }
   if (!diagnosis.slow_voters.empty()) {
     problems.push_back(absl::StrCat(
