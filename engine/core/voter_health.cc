@@ -60,12 +60,15 @@ bool LeadsWithoutSaving(const NodeCore& core) {
 // heard the voter lately.
 bool HasDiskProblem(const NodeCore& core, NodeId voter) {
   if (voter == core.id()) return core.profile.has_disk_problem;
-  if (core.consensus.leads()) {
-    return core.AnsweredLately(voter) &&
-           core.FindProfile(voter).has_disk_problem;
-  }
-  return absl::c_linear_search(
-      core.roster.DiskProblemsBy(core.consensus.leader()), voter);
+  const NodeId leader = core.consensus.leader();
+  if (!leader.IsNone() && leader != core.id())
+    return absl::c_linear_search(core.roster.DiskProblemsBy(leader), voter);
+  // The member list decides whether the voter runs, because a voter that cannot
+  // save a new term answers no Append of that term.
+  const auto member = core.membership.others().find(voter);
+  return member != core.membership.others().end() &&
+         member->second.state == MemberState::kAlive &&
+         core.FindProfile(voter).has_disk_problem;
 }
 
 // Members of one kind are eligible for a vote under the same conditions. A zone

@@ -110,6 +110,15 @@ class FullDiskTest(RunbookTest):
         await_true("the failed write", has_failed)
         await_true("the stop", lambda: full.run("stop").returncode == 0)
 
+    def test_a_new_leader_names_the_disk_of_a_voter_that_cannot_save_its_term(self) -> None:
+        first, second, full = self.start_on_small_disks(3)
+        self.fill_until_reported(full)
+        self.assertEqual(first.run("transfer-leader", second.name).returncode, 0)
+        for agent in first, second:
+            await_true("the silence", lambda at=agent: at.survival()["voters_alive"] == 2)
+            self.assertIn("disk is full or failing: n3.", agent.table("status"))
+        await_true("the long save", lambda: "unless that disk is full" in full.table("status"))
+
     def test_a_voter_may_not_stop_if_another_disk_is_full_too(self) -> None:
         _, second, third = self.start_on_small_disks(3)
         for agent in second, third:

@@ -139,6 +139,7 @@ TEST_F(VoterHealthTest, DuringAChangeTheWeakerListDecides) {
 }
 
 TEST_F(VoterHealthTest, TheLeaderOmitsAVoterThatReportsADiskProblem) {
+  Meet({2, 3});
   Lead({2, 3});
   Announce(2, Announced({.zone = "a"}));
   Announce(3, Announced({.zone = "b"}));
@@ -153,8 +154,12 @@ TEST_F(VoterHealthTest, TheLeaderOmitsAVoterThatReportsADiskProblem) {
   EXPECT_TRUE(survival.zones.at(1).is_loss_tolerated);
   answering_ = {2};
   Replicate(absl::Seconds(5));
+  ASSERT_FALSE(core_.AnsweredLately(Id(3)));
+  EXPECT_TRUE(FindSurvival(core_).voters.at(2).has_disk_problem)
+      << "it may be unable to save the term";
+  HearOf(Fact(3, MemberState::kFailed));
   EXPECT_FALSE(FindSurvival(core_).voters.at(2).has_disk_problem)
-      << "a silent voter is missing, whatever it has reported";
+      << "a failed voter is missing, whatever it has reported";
 }
 
 TEST_F(VoterHealthTest, ListsTheZonesOfVotersAndOfLiveMembers) {
