@@ -122,19 +122,24 @@ def end(process, how=signal.SIGTERM):
     process.wait(PATIENCE_S)
 
 
-def packaged_cluster():
+def start_packaged_agent(machine, more_config):
+    """Sets up a machine that has the folder `pki`."""
+    machine.run(script("guide-cluster", "apt install"))
+    machine.run(as_on(machine, script("guide-cluster", "install -m")))
+    config = machine.path("/etc/cachalot/cachalot.toml")
+    rest = re.sub(r"(?m)^(bind|join) = .*\n", "", config.read_text())
+    founders = as_on(machine, block("guide-cluster", "founders =").text)
+    config.write_text(rest + founders + more_config)
+    machine.run(script("guide-cluster", "systemctl enable"))
+
+
+def packaged_cluster(machines=None, more_config=""):
     """The guide's three agents."""
-    machines = checkouts(*NAMES)
-    for machine in machines:
-        machine.run(script("guide-cluster", "apt install"))
+    machines = machines or checkouts(*NAMES)
     machines[0].run(script("guide-cluster", "cert ca"))
     copy("pki", machines[0], machines[1:])
     for machine in machines:
-        machine.run(as_on(machine, script("guide-cluster", "install -m")))
-        config = machine.path("/etc/cachalot/cachalot.toml")
-        rest = re.sub(r"(?m)^(bind|join) = .*\n", "", config.read_text())
-        config.write_text(rest + as_on(machine, block("guide-cluster", "founders =").text))
-        machine.run(script("guide-cluster", "systemctl enable"))
+        start_packaged_agent(machine, more_config)
     machines[0].await_true("the agent", lambda: machines[0].ask("status").get("name"))
     machines[0].run(script("guide-cluster", "cachalot init").rstrip() + " --timeout 50s")
     for machine in machines:
@@ -183,6 +188,30 @@ def services_connect_and_prometheus_scrapes():
     for target in targets:
         first.await_true(f"the metrics of {target}", lambda: "\ncachalot_ready 1\n" in first.run(
             f"curl --silent http://{target}/metrics", code=None))
+
+
+def a_remote_job_survives_the_replacement_of_its_agent():
+    *machines, new = checkouts(*NAMES, "lock4")
+    remote = block("guide-cluster", "no-page").text
+    first = packaged_cluster(machines, remote)[0]
+    first.run(script("guide-cluster", "cert client") + "\nmkdir /etc/web; mv web-pki /etc/web/pki")
+    *exports, _ = block("guide-cluster", "CACHALOT_CLIENT_CERT").commands()
+    work = "sh -c 'touch began; until [ -e end ]; do sleep 0.1; done'"
+    job = first.start("\n".join([*exports, f"cachalot run job -- {work}"]))
+    first.await_true("the job", first.path("began").exists)
+    lock = holders(first)["job"]
+    old, = [machine for machine in machines if machine.name == lock["holder"]]
+
+    first.run("cachalot cert node lock4 --dir pki")
+    copy("pki", first, [new])
+    start_packaged_agent(new, remote)
+    new.await_ready(failures=1)
+    old.run(script("guide-cluster", "systemctl disable"))
+    new.run(script("guide-cluster", "cachalot kick").replace("lock3", old.name))
+    new.await_ready(failures=1)
+    assert holders(new)["job"]["token"] == lock["token"]
+    first.write("end", "")
+    assert job.wait(PATIENCE_S) == 0, job.output.read_text()
 
 
 def a_survivor_recovers():
@@ -389,6 +418,7 @@ def a_remote_client_and_its_record():
 
 STORIES = [
     jobs_survive_a_rolling_restart,
+    a_remote_job_survives_the_replacement_of_its_agent,
     a_survivor_recovers,
     a_backup_is_restored,
     a_remote_client_and_its_record,

@@ -37,7 +37,7 @@ run_container() {
 case "${0##*/} $*" in
   "apt install ./cachalot_"*.deb) cp "${source}/cachalot.toml" /etc/cachalot/ ;;
   "systemctl enable --now cachalot" | "systemctl start cachalot") start_unit ;;
-  "systemctl stop cachalot") stop_unit ;;
+  "systemctl disable --now cachalot" | "systemctl stop cachalot") stop_unit ;;
   "systemctl restart cachalot")
     stop_unit
     start_unit
