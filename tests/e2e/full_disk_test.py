@@ -18,6 +18,7 @@ from tests.released.survey import (  # noqa: E402
 from tests.runner.needs import skip_without  # noqa: E402
 
 MOUNT = 'mount -n -t tmpfs -o size=8m,mode=700 none "$0" && exec "$@"'
+STORE_A_VALUE = [PROGRAM, "value", "k", "--set", "v" * 4000, "--stay"]
 
 
 class SmallDiskAgent(Agent):
@@ -82,6 +83,15 @@ class FullDiskTest(RunbookTest):
         await_true("the report of the full disk", is_reported)
         return status
 
+    def fill_until_a_write_fails(self, full: SmallDiskAgent, others: list[SmallDiskAgent]) -> None:
+        self.fill_until_reported(full)
+
+        def has_failed() -> bool:
+            others[0].run("run", "k", "--wait", "1s", "--", *STORE_A_VALUE)
+            return all(agent.survival()["voters_alive"] == 2 for agent in others)
+
+        await_true("the failed write", has_failed)
+
     def test_all_omit_an_idle_voter_until_its_disk_has_room(self) -> None:
         agents = self.start_on_small_disks(3)
         first, _, full = agents
@@ -101,23 +111,22 @@ class FullDiskTest(RunbookTest):
 
     def test_a_voter_whose_write_has_failed_may_stop(self) -> None:
         first, second, full = self.start_on_small_disks(3)
-        self.fill_until_reported(full)
-
-        def has_failed() -> bool:
-            first.run("run", "k", "--", PROGRAM, "value", "k", "--set", "v" * 4000, "--stay")
-            return all(agent.survival()["voters_alive"] == 2 for agent in (first, second))
-
-        await_true("the failed write", has_failed)
+        self.fill_until_a_write_fails(full, [first, second])
+        await_true("the long save", lambda: "unless that disk is full" in full.table("status"))
         await_true("the stop", lambda: full.run("stop").returncode == 0)
 
-    def test_a_new_leader_names_the_disk_of_a_voter_that_cannot_save_its_term(self) -> None:
-        first, second, full = self.start_on_small_disks(3)
-        self.fill_until_reported(full)
-        self.assertEqual(first.run("transfer-leader", second.name).returncode, 0)
-        for agent in first, second:
-            await_true("the silence", lambda at=agent: at.survival()["voters_alive"] == 2)
-            self.assertIn("disk is full or failing: n3.", agent.table("status"))
-        await_true("the long save", lambda: "unless that disk is full" in full.table("status"))
+    def test_the_next_leader_names_the_full_disk_of_the_former(self) -> None:
+        full, *others = self.start_on_small_disks(3)
+        self.fill_until_a_write_fails(full, others)
+        former = full.ask("status")["id"]
+
+        def names_the_disk(agent: SmallDiskAgent) -> bool:
+            status = agent.ask("status")
+            has_successor = status["has_leader"] and status["leader"] != former
+            is_named = any("full or failing: n1." in problem for problem in status["problems"])
+            return has_successor and status["survival"]["voters_alive"] == 2 and is_named
+
+        await_true("the report under the next leader", lambda: all(map(names_the_disk, others)))
 
     def test_a_voter_may_not_stop_if_another_disk_is_full_too(self) -> None:
         _, second, third = self.start_on_small_disks(3)
@@ -129,10 +138,9 @@ class FullDiskTest(RunbookTest):
     def test_the_only_voter_has_no_quorum_once_a_write_has_failed(self) -> None:
         (full,) = self.start_on_small_disks(1)
         self.fill_until_reported(full)
-        value = [PROGRAM, "value", "k", "--set", "v" * 4000, "--stay"]
 
         def has_failed() -> bool:
-            full.run("run", "k", "--wait", "1s", "--", *value)
+            full.run("run", "k", "--wait", "1s", "--", *STORE_A_VALUE)
             return not full.survival()["has_majority"]
 
         await_true("the failed write", has_failed)
