@@ -142,10 +142,9 @@ TEST_F(AdminTest, StopAndKickSayThatTheirBoundExcludesPortableLocks) {
   };
   const int stopped = (leader_ + 1) % 3;
   ASSERT_EQ(Ask(stopped, {"try", "job", "--ttl", "1h"}).exit_status.value, 0);
-  EXPECT_THAT(say(stopped, {"stop"}),
-              HasSubstr("excludes locks that can move"));
+  EXPECT_THAT(say(stopped, {"stop"}), HasSubstr("excludes portable locks"));
   EXPECT_THAT(say(leader_, {"kick", AgentCluster::NameOf(stopped)}),
-              HasSubstr("excludes locks that can move"));
+              HasSubstr("excludes portable locks"));
 }
 
 TEST_F(AdminTest, StopIsACrashThatSaysWhatItCosts) {

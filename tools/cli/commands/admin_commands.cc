@@ -24,8 +24,9 @@ namespace {
 
 // They do not end with a member's session, and their holders may move them.
 constexpr char kExceptPortable[] =
-    "this excludes locks that can move between agents, such as those of `run`: "
-    "they last until they are released or expire; see `cachalot locks`\n";
+    "this excludes portable locks (which can move between agents, like those "
+    "of `run`): they last until they are released or expire; see `cachalot "
+    "locks`\n";
 
 // The member that an answer is about; without a name if the leader does not
 // know it any more.
