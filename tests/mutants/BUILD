@@ -964,10 +964,10 @@ mutants(
         "//tests/sim/run:wide_area_test": {
             "//engine/consensus:voters.cc": ["votes_ignore_zones"],
             "//engine/core:leader_placement.cc": ["leader_never_yields"],
-            "//engine/requests:leader_path.cc": [
-                "cut_link_gets_no_relay",
-                "outage_delays_the_next_failover",
-            ],
+            "//engine/requests:leader_path.cc": ["cut_link_gets_no_relay"],
+        },
+        "//tests/engine/node:leader_path_test": {
+            "//engine/requests:leader_path.cc": ["outage_delays_the_next_failover"],
         },
         "//tests/engine/consensus:promptness_test": {
             "//engine/consensus:consensus_votes.cc": ["false_alarm_splits_the_next_vote"],

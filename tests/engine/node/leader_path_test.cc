@@ -115,5 +115,21 @@ TEST_F(LeaderPathTest, AnswersOfAFormerFollowerDoNotListItAsRelayed) {
   EXPECT_TRUE(detours.FindRelayed(asked).empty());
 }
 
+using PatienceTest = PartTest;
+
+TEST_F(PatienceTest, AnOutageLengthensItToHalfASecondAtMost) {
+  OpenOwnSession();
+  ASSERT_EQ(LeaderPath::Patience(core_), core_.consensus.election_timeout());
+  Client& client = core_.client;
+  Pass(absl::Seconds(4));
+  client.FireTimers(core_.now.fast);
+  Pass(absl::Seconds(4));  // the outage, in which that keep-alive waits
+  Reply kept{.kind = Reply::Kind::kKept, .session = client.session()};
+  kept.renewal = 1;
+  client.Receive(core_.now.fast, kept);
+  ASSERT_GE(client.answer_time(), absl::Milliseconds(500));
+  EXPECT_EQ(LeaderPath::Patience(core_), absl::Milliseconds(500));
+}
+
 }  // namespace
 }  // namespace cachalot
