@@ -454,8 +454,10 @@ mutants(
             "//engine/lifecycle:value_restore.cc": [
                 "lost_cluster_restores_first",
                 "recovery_ignores_the_end_of_the_log",
-                "values_kept_only_in_memory",
             ],
+        },
+        "//tests/engine/node:value_restore_test": {
+            "//engine/lifecycle:value_restore.cc": ["values_kept_only_in_memory"],
         },
         "//tests/engine/node:awaited_order_test": {
             "//engine/birth:source_choice.cc": ["different_backups_bootstrap"],

@@ -51,6 +51,15 @@ class ValueRestoreTest : public PartTest {
   ValueRestore restore_;
 };
 
+TEST_F(ValueRestoreTest, SavesTheValuesOfALogThatIsGivenUp) {
+  Lead({}, {.features = kAllFeatures});
+  Apply({RestoreValues{.source = 1, .total = 1, .values = {{"a", "1"}}}});
+  restore_.KeepOwnValues(core_, metadata_, kSalvaged);
+  const StateChange change = NextSave();
+  ASSERT_TRUE(change.restore != nullptr);
+  EXPECT_EQ(change.restore->values, (KeptValues{{"a", "1"}}));
+}
+
 TEST_F(ValueRestoreTest, SendsEachPartOnceUnlessItSeemsLost) {
   core_.options.consensus.portions.entry_bytes = 1;
   Lead({}, {.features = kAllFeatures});
