@@ -1,11 +1,13 @@
 #include "io/recipes/election.h"
 
 #include <cstddef>
+#include <cstring>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "engine/types/request.h"
 #include "io/recipes/election_term.h"
 #include "io/recipes/watch_until.h"
 #include "io/service/grant.h"
@@ -13,7 +15,6 @@
 namespace cachalot {
 namespace {
 
-constexpr absl::string_view kKeyPrefix = kElectionPrefix;
 constexpr size_t kNameBytesMax = 1000;
 
 }  // namespace
@@ -36,13 +37,13 @@ std::string Leadership::ToLockValue(FencingToken token,
 Election::Election(Coordinator* coordinator, std::string name,
                    ElectionOptions options)
     : coordinator_(coordinator),
-      key_(absl::StrCat(kKeyPrefix, name)),
+      key_(absl::StrCat(kElectionPrefix, name)),
       options_(std::move(options)) {}
 
 Election::~Election() { TakeLock(); }
 
 absl::Status Election::CheckName() const {
-  const size_t bytes = key_.size() - kKeyPrefix.size();
+  const size_t bytes = key_.size() - std::strlen(kElectionPrefix);
   if (bytes >= 1 && bytes <= kNameBytesMax) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("the name of the election has ", bytes,
