@@ -274,8 +274,10 @@ class OperationsTest(unittest.TestCase):
         def lock(key):
             return agent.ask("why", key)["locks"][0]
 
-        issue("web", 5)
-        issue("stale", 5)
+        # The certificates must last until all three jobs have connected.
+        seconds = 20 if "CACHALOT_SANITIZED" in os.environ else 5
+        issue("web", seconds)
+        issue("stale", seconds)
         holder, stale = job("k", "web"), job("other", "stale")
         await_true("the holders", lambda: lock("k")["holders"] and lock("other")["holders"])
         self.assertIn("certificate web at 127.0.0.1", lock("k")["holders"][0]["client"])
