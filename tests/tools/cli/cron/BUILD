@@ -4,6 +4,7 @@ room_tests(
     name = "tests",
     deps = [
         "//engine/jobs",
+        "//engine/types",
         "//tools/cli/cron",
         "//tools/cli/cron:readers",
     ],
