@@ -27,5 +27,8 @@ declared_names "$@" | while read -r name; do
     echo "    _Z${kind}8cachalot${#name}${name}*;"
   done
 done
+# A simulated test may take some functions from this library and others from the
+# archive. Both must see VirtualThread::current_, or a task waits in real time.
+echo '    _ZN8cachalot13VirtualThread8current_E;'
 echo '  local: *;'
 echo '};'
