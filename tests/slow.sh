@@ -26,8 +26,11 @@ run_stage() {
     tools/bazel test --config=ci --config=tsan --keep_going \
       -- //tests/{e2e,io,readme,released,tools}/... \
       //tests/fuzz:http_fuzz_test -//tests/io/judge/...
+  elif [[ "$1" == asan ]]; then
+    # Only what a test runs: the packages may need a second build of everything.
+    tools/bazel test //... --config=ci --config=asan --keep_going
   else
-    tools/bazel test //... --config=ci --config="$1" --keep_going --nobuild_tests_only
+    tools/bazel test //... --config=ci --config=clang --keep_going --nobuild_tests_only
   fi
 }
 
