@@ -34,6 +34,11 @@ using Executor = std::function<void(absl::AnyInvocable<void()> task)>;
 //
 // A coroutine may be destroyed while it waits, where the executor would go on
 // with it. Then it waits for the lock no more.
+//
+// With g++ 16, a coroutine that another thread may destroy must start suspended
+// (its initial_suspend() returns std::suspend_always). The compiler counts the
+// frame's references without atomics, and the call that creates the coroutine
+// drops its reference only after the first suspension.
 template <typename Result>
 class [[nodiscard]] Awaitable {
  public:

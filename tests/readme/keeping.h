@@ -24,15 +24,18 @@ class Page {
   absl::Status Renew(cachalot::FencingToken token);
 };
 absl::Status Refresh(cachalot::Coordinator& coordinator, Page& page);
-// A coroutine that nobody waits for.
+// A coroutine that nobody waits for. It starts suspended, as await.h asks.
 struct Task {
   struct promise_type {
-    Task get_return_object() const { return {}; }
-    std::suspend_never initial_suspend() const { return {}; }
+    Task get_return_object() {
+      return {std::coroutine_handle<promise_type>::from_promise(*this)};
+    }
+    std::suspend_always initial_suspend() const { return {}; }
     std::suspend_never final_suspend() const noexcept { return {}; }
     void return_void() const {}
     void unhandled_exception() const { std::terminate(); }
   };
+  std::coroutine_handle<> handle;
 };
 Task RefreshAll(const cachalot::AwaitingCoordinator& cluster);
 void Refresh(cachalot::FencingToken token);

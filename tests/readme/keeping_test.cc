@@ -95,7 +95,7 @@ TEST_F(KeepingTest, TheCoroutineHasTheLock) {
     task();
     is_done.Notify();
   });
-  RefreshAll(cluster);
+  RefreshAll(cluster).handle.resume();
   ASSERT_TRUE(is_done.WaitForNotificationWithTimeout(absl::Seconds(30)));
   EXPECT_EQ(holder, "refreshed");
 }
