@@ -280,10 +280,10 @@ def a_first_lock():
         REPOSITORY_URL=machine.path("repository").as_uri(), PIP_TARGET="packages",
         PIP_NO_INDEX="1", PIP_NO_BUILD_ISOLATION="0", PYTHONPATH="packages")
     machine.write("first.py", block("top", "import cachalot").text)
-    machine.run(script("python", "pip install"))
+    machine.build(script("python", "pip install"))
     assert int(machine.run("python3 first.py").split()[-1]) > int(token)
-    machine.run("rm -r packages; pip wheel --wheel-dir cachalot-release repository/tools/python")
-    machine.run(script("guide-python", "pip install"))
+    machine.build("rm -r packages; pip wheel --wheel-dir cachalot-release repository/tools/python")
+    machine.build(script("guide-python", "pip install"))
     machine.write("report.py", block("guide-python", '"nightly-report", ttl=30').text)
     assert int(machine.run("python3 report.py").split()[-1]) > int(token)
 
@@ -365,14 +365,15 @@ def a_scheduled_job_is_managed():
 def programs_link():
     machine, = network("laptop")
     machine.write("service.cc", block("top", "int main()").text)
-    machine.run(script("installation", "g++ service.cc") + "\n./service")
+    machine.build(script("installation", "g++ service.cc"))
+    machine.run("./service")
     machine.write("program.c", block("c", "int main(").text)
-    machine.run(script("c", "gcc -c"))
+    machine.build(script("c", "gcc -c"))
     machine.start("cachalot agent --bind localhost:7946 --join localhost:7946")
     machine.await_ready()
     assert int(machine.run("./a.out").split()[-1]) > int(machine.ask("status")["token_base"])
     machine.write("first.cc", block("guide-cpp", "kDefaultAgent").text)
-    assert machine.run(script("guide-cpp", "g++ first.cc")).startswith("writing with token ")
+    assert machine.build(script("guide-cpp", "g++ first.cc")).startswith("writing with token ")
     assert holders(machine) == {}
 
 

@@ -12,6 +12,8 @@ import sys
 import time
 
 PATIENCE_S = 60
+# g++ needs several CPU-seconds, and shares the cores with the simulator's tests.
+BUILD_PATIENCE_S = 300
 PREFIX = pathlib.Path("/usr/local")
 NUMBERS = itertools.count()
 
@@ -77,17 +79,21 @@ class Machine:
         process.output = output
         return process
 
-    def run(self, script, code=0):
+    def run(self, script, code=0, seconds=PATIENCE_S):
         """Returns the output of a script that exits with `code`, or with any if that is None."""
         process = self.start(script)
         try:
-            process.wait(PATIENCE_S)
+            process.wait(seconds)
         except subprocess.TimeoutExpired:
             raise AssertionError(f"{self.name} does not finish:\n{script}{self.logs()}") from None
         output = process.output.read_text()
         assert code in (None, process.returncode), (
             f"exit code {process.returncode} on {self.name}:\n{script}\n{output}{self.logs()}")
         return output
+
+    def build(self, script):
+        """As run(), for a script that calls a compiler or pip."""
+        return self.run(script, seconds=BUILD_PATIENCE_S)
 
     def ask(self, arguments):
         """The JSON that a cachalot command prints, or {} if it prints none."""
