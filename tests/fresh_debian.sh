@@ -1,16 +1,18 @@
 #!/bin/bash
 #
 # Runs the README's commands on the current commit in a new Debian root that
-# has only git. Needs root and debootstrap.
+# has only git and micromamba, so conda-forge supplies the toolchain. Needs root,
+# debootstrap and micromamba.
 #
 #   tests/fresh_debian.sh RELEASE [root|user]      RELEASE: bookworm or trixie
 #
-# `user` runs them as an ordinary user with sudo. MIRROR names a Debian mirror.
+# `user` runs them as an ordinary user. MIRROR names a Debian mirror.
 # The commands have their own process and mount namespaces, so their signals
 # reach nothing outside, and no mount is left behind.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+micromamba="$(type -P micromamba || true)"
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
 readonly who="${2:-root}"
@@ -18,8 +20,8 @@ if (($# < 1 || $# > 2)) || [[ ! "${who}" =~ ^(root|user)$ ]]; then
   echo "usage: tests/fresh_debian.sh bookworm|trixie [root|user]" >&2
   exit 2
 fi
-if ((EUID != 0)) || ! command -v debootstrap > /dev/null; then
-  echo "tests/fresh_debian.sh: install debootstrap, and run this as root" >&2
+if ((EUID != 0)) || [[ -z "${micromamba}" ]] || ! command -v debootstrap > /dev/null; then
+  echo "tests/fresh_debian.sh: install debootstrap and micromamba, and run this as root" >&2
   exit 2
 fi
 
@@ -28,10 +30,9 @@ trap 'rm -rf --one-file-system "${root}"' EXIT
 chmod 755 "${root}"
 readonly isolated=(unshare --mount --pid --kill-child --mount-proc setsid --wait)
 
-packages=git,ca-certificates
-[[ "${who}" == root ]] || packages+=,sudo
-"${isolated[@]}" debootstrap --variant=minbase --include="${packages}" "$1" "${root}" ${MIRROR:+"${MIRROR}"}
+"${isolated[@]}" debootstrap --variant=minbase --include=git,ca-certificates "$1" "${root}" ${MIRROR:+"${MIRROR}"}
 cp /etc/hosts "${root}/etc/"
+install "${micromamba}" "${root}/usr/local/bin/"
 apt-config dump Acquire::http Acquire::https > "${root}/etc/apt/apt.conf.d/50proxy"
 git clone --quiet --no-hardlinks . "${root}/src"
 
@@ -47,7 +48,6 @@ enter() {
   umount --lazy /mnt
   if [[ "$2" != root ]]; then
     useradd --create-home --shell /bin/bash "$2"
-    echo "$2 ALL=(ALL) NOPASSWD: ALL" > "/etc/sudoers.d/$2"
     chown -R "$2:" /src
   fi
   runuser --login "$2" --command \

@@ -1,6 +1,8 @@
 #ifndef ENGINE_BASE_VERSION_H_
 #define ENGINE_BASE_VERSION_H_
 
+#include "engine/base/toolchain.h"
+
 namespace cachalot {
 
 // Of the library and its programs. Processes work together if their wire

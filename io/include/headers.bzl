@@ -41,6 +41,7 @@ ENGINE_HEADERS = [
     "//engine/base:boxed.h",
     "//engine/base:shared_bytes.h",
     "//engine/base:strong_id.h",
+    "//engine/base:toolchain.h",
     "//engine/jobs:cron_schedule.h",
     "//engine/types:action.h",
     "//engine/types:address.h",

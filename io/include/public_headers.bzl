@@ -11,11 +11,14 @@ def _public_headers_impl(ctx):
         ctx.actions.run_shell(
             inputs = [source],
             outputs = [output],
-            command = "sed -E -e '%s' -e '%s' -e '%s' \"$1\" > \"$2\"" % (
+            command = "sed -E -e '%s' -e '%s' -e '%s' -e '%s' \"$1\" > \"$2\"" % (
                 's|^#include "io/[a-z]+/|#include "cachalot/|',
                 's|^#include "engine/[a-z]+/|#include "cachalot/engine/|',
                 # An embedder's own io/log.h may well have this guard, too.
                 "s/^(#ifndef|#define|#endif  \\/\\/) (IO|ENGINE|TOOLS)_[A-Z]+_([A-Z_]+_H_)$/\\1 CACHALOT_\\2_\\3/",
+                # Whichever C++ header comes first refuses an older compiler.
+                "" if name in ["cachalot.h", "toolchain.h"] else
+                's|^#define [A-Z_]+_H_$|&\\n#include "cachalot/engine/toolchain.h"|',
             ),
             arguments = [source.path, output.path],
             mnemonic = "PublicHeader",

@@ -29,7 +29,7 @@ UNIT, MUTANTS = generate(1, {"a.cc": SOURCE})
 class Generator(unittest.TestCase):
     def test_each_mutant_has_its_own_effect_in_one_build(self):
         program = pathlib.Path(os.environ["TEST_TMPDIR"], "mutated")
-        build = ["g++", "-std=c++20", "-I.", "-o", program, "tests/mutation/switches.cc"]
+        build = ["g++", "-std=c++23", "-I.", "-o", program, "tests/mutation/switches.cc"]
         subprocess.run([*build, "-xc++", "-"], input=UNIT, text=True, check=True)
 
         def output(numbers):

@@ -16,12 +16,13 @@ namespace {
 
 // Containers, algorithms and words for values: nothing that asks the machine.
 constexpr absl::string_view kStandardInEngine[] = {
-    "algorithm",   "array",      "bit",     "bitset",           "charconv",
-    "compare",     "concepts",   "cstddef", "cstdint",          "cstring",
-    "deque",       "functional", "iosfwd",  "initializer_list", "iterator",
-    "limits",      "map",        "memory",  "numeric",          "optional",
-    "ostream",     "set",        "sstream", "string",           "tuple",
-    "type_traits", "utility",    "variant", "vector",
+    "algorithm", "array",       "bit",     "bitset",           "charconv",
+    "compare",   "concepts",    "cstddef", "cstdint",          "cstring",
+    "deque",     "functional",  "iosfwd",  "initializer_list", "iterator",
+    "limits",    "map",         "memory",  "numeric",          "optional",
+    "ostream",   "ranges",      "set",     "sstream",          "string",
+    "tuple",     "type_traits", "utility", "variant",          "vector",
+    "version",
 };
 
 // absl/time/time.h is arithmetic; absl/time/clock.h asks the machine.

@@ -18,7 +18,7 @@ command_that() {
 new_machine() {
   machine="$(mktemp -d "${TEST_TMPDIR}/machine.XXXX")"
   local tool
-  for tool in bash cat cp cut env find flock getent grep ln mkdir mktemp mv readlink realpath rm \
+  for tool in bash cat chmod cp cut env find flock getent grep ln mkdir mktemp mv readlink realpath rm \
       sed sha256sum sort touch; do
     ln -s "$(command -v "${tool}")" "${machine}/${tool}"
   done
@@ -27,9 +27,18 @@ new_machine() {
   command_that sudo 'exit 1'
   command_that apt-get 'echo "apt-get $*" >> "${0%/*}/apt-log"; exit "${APT_EXIT:-0}"'
   command_that real-bazel 'echo "bazel ran: $* HOME=${HOME}"'
+  with_compiler 16.1.0
+  command_that cmake 'echo "cmake version 4.4.0"'
+  command_that node 'echo v26.0.0'
   : > "${machine}/apt-log"
   echo ID=debian > "${machine}/os-release"
   launcher=(setsid --wait)  # without a terminal
+}
+
+# with_compiler VERSION [COMMAND]: COMMAND is what it does instead of compiling.
+with_compiler() {
+  command_that gcc '[[ "$1" == -dumpfullversion ]] && echo '"$1"' || echo "${0%/*}/libgcc.a"'
+  command_that g++ '[[ "$1" != -dumpfullversion ]] || { echo '"$1"'; exit; }; '"${2:-exit 0}"
 }
 
 without_package() {
@@ -45,11 +54,12 @@ bazel_of() {
 # Without a compiler or Bazel.
 on_another_distribution() {
   printf 'ID=ubuntu\nID_LIKE=debian\n' > "${machine}/os-release"
+  rm "${machine}"/{gcc,g++}
   settings=(BAZEL_REAL= PATH="${wrapper%/*}:${machine}")
 }
 
 with_own_compiler() {
-  command_that g++ 'exit 0'
+  with_compiler 16.1.0
   command_that flatc 'exit 0'
 }
 
@@ -81,7 +91,7 @@ expect() {  # WHAT TEXT PATTERN
 asks_only_dpkg_while_nothing_is_missing() {
   run test //...
   expect "exit code" "${code}" 0
-  expect "stdout" "${stdout}" "bazel ran: test * //... HOME=/nowhere"
+  expect "stdout" "${stdout}" "bazel ran: *own_path.bazelrc test * //... HOME=/nowhere"
   expect "stderr" "${stderr}" ""
   expect "apt" "$(<"${machine}/apt-log")" ""
 }
@@ -128,7 +138,7 @@ a_program_needs_nothing_that_only_tests_need() {
   without_package golang-go
   run run -c opt //tools:demo -k -- --any //tests/flag
   expect "exit code" "${code}" 0
-  expect "stdout" "${stdout}" "bazel ran: run -c opt //tools:demo*"
+  expect "stdout" "${stdout}" "bazel ran: * run -c opt //tools:demo*"
   run build -c opt //tools:deb
   expect "exit code" "${code}" 0
   run test //tools:demo
@@ -160,31 +170,69 @@ lets_sudo_ask_only_at_a_terminal() {
   }
   launcher=(python3 -ISc 'import pty, sys; pty.spawn(sys.argv[1:])')
   run build //... < /dev/null
-  expect "terminal" "${stdout}" "*libgtest-dev*Password:*bazel ran: build*"
+  expect "terminal" "${stdout}" "*libgtest-dev*Password:*bazel ran: * build*"
   expect "apt" "$(<"${machine}/apt-log")" "*libgtest-dev"
 }
 
 only_the_second_stage_needs_linters_clang_and_a_browser() {
   local package
-  for package in chromium default-jdk-headless maven mypy clang; do
+  for package in chromium default-jdk-headless maven mypy clang-tidy-22; do
     without_package "${package}"
     run test //...
     expect "exit code" "${code}" 0
     run test --config=second_stage //tests/lint:lint_test
     expect "stderr" "${stderr}" "*install*${package}"
   done
+  without_package clang-22
   run test --config clang //...
-  expect "stderr" "${stderr}" "*install*clang"
+  expect "stderr" "${stderr}" "*install*clang-22"
+}
+
+gives_clang_the_library_of_gcc() {
+  command_that clang-22 'echo "clang ran: $*"'
+  command_that real-bazel '[[ "$1" == --version ]] || cachalot-clang -c a.cc'
+  run build --config=clang //...
+  expect "stdout" "${stdout}" "clang ran: --gcc-install-dir=$(realpath "${machine}") -c a.cc"
+}
+
+names_an_old_compiler_in_one_line_or_takes_conda() {
+  with_compiler 12.2.0
+  without_package libabsl-dev
+  command_that id 'echo 0'
+  run run //tools:demo
+  expect "exit code" "${code}" 1
+  expect "stderr" "${stderr}" "*micromamba* Or put on the PATH: GCC 16 (gcc is 12.2.0)"
+  expect "lines" "$(wc -l <<< "${stderr}")" 1
+  with_installer micromamba
+  run run //tools:demo
+  expect "stdout" "${stdout}" "bazel-real ran: *"
+  run run -c opt //tools:release
+  expect "stderr" "${stderr}" "*put on the PATH: GCC 16 (gcc is 12.2.0)"
+  expect "apt" "$(<"${machine}/apt-log")" ""
+}
+
+requires_cmake_and_node_where_they_are_used() {
+  command_that cmake 'echo "cmake version 3.25.1"'
+  command_that node 'echo v18.20.4'
+  run run //tools:install
+  expect "exit code" "${code}" 0
+  run test //...
+  expect "stderr" "${stderr}" "*PATH: CMake 4.4 (cmake is 3.25.1)"
+  run run -c opt //tools:release
+  expect "stderr" "${stderr}" "*PATH: Node.js 26 (node is 18.20.4)"
+  command_that cmake 'echo "cmake version 4.10.0"'
+  run test //...
+  expect "exit code" "${code}" 0
 }
 
 names_what_is_missing_on_another_distribution() {
   on_another_distribution
   command_that id 'echo 0'
-  command_that g++ '! grep -q zstd.h'
+  with_compiler 16.1.0 '! grep -q zstd.h'
   run run //tools:demo
   expect "exit code" "${code}" 1
   expect "stderr" "${stderr}" "*micromamba*https://*lacks: flatc, zstd.h, Bazel 7"
-  expect "lines" "$(wc -l <<< "${stderr}")" 2
+  expect "lines" "$(wc -l <<< "${stderr}")" 1
   bazel_of bazel 7.4.1
   settings+=(CACHALOT_TOOLCHAIN=system)
   run run //tools:demo
@@ -256,7 +304,7 @@ repeats_a_conda_installation_that_has_failed() {
   mv "${machine}"/{cache/cachalot-conda,moved}
   settings+=(HOME="${machine}" "CACHALOT_CONDA_DIR=~/moved")
   run --batch test //...
-  expect "stderr" "${stderr}" "*installing * in ${machine}/moved/*lacks: g++*"
+  expect "stderr" "${stderr}" "*installing * in ${machine}/moved/*lacks: GCC 16 (there is no gcc)*"
   expect "stdout" "${stdout}" "* --batch test --build_event_json_file=*"
   settings+=(CACHALOT_CONDA_DIR="${machine}/a b")
   run run //tools:demo
@@ -268,7 +316,7 @@ uses_conda_on_debian_only_without_root() {
   with_installer micromamba
   command_that id 'echo 0'
   run run //tools:demo
-  expect "stdout" "${stdout}" "bazel ran: run*"
+  expect "stdout" "${stdout}" "bazel ran: * run*"
   command_that id 'echo 1000'
   run run //tools:demo
   expect "stdout" "${stdout}" "bazel-real ran: *"
@@ -281,7 +329,7 @@ lists_skipped_tests_and_keeps_the_exit_code() {
   mkdir "${machine}/a b"
   echo "SKIPPED //a: why" > "${machine}/a b/test.warnings"
   command_that real-bazel '[[ "$1" != --version ]] || exit 0
-    echo "\"file://${0%/*}/a%20b/test.warnings\"" > "${2#*=}"; exit 3'
+    echo "\"file://${0%/*}/a%20b/test.warnings\"" > "${3#*=}"; exit 3'
   run test //...
   expect "exit code" "${code}" 3
   expect "stderr" "${stderr}" "SKIPPED //a: why"
@@ -319,7 +367,7 @@ finds_a_home_when_there_is_none() {
   command_that id 'echo 4242'  # a user without an entry, as in containers
   stdout="$(env -i PATH="${machine}" BAZEL_REAL="${machine}/real-bazel" \
       CACHALOT_OS_RELEASE="${machine}/os-release" "${wrapper}" version 2>&1)"
-  expect "stdout" "${stdout}" "bazel ran: version HOME=/tmp"
+  expect "stdout" "${stdout}" "bazel ran: * version HOME=/tmp"
 }
 
 for behaviour in \
@@ -331,6 +379,9 @@ for behaviour in \
     a_program_needs_nothing_that_only_tests_need \
     lets_sudo_ask_only_at_a_terminal \
     only_the_second_stage_needs_linters_clang_and_a_browser \
+    gives_clang_the_library_of_gcc \
+    names_an_old_compiler_in_one_line_or_takes_conda \
+    requires_cmake_and_node_where_they_are_used \
     names_what_is_missing_on_another_distribution \
     prefers_the_own_toolchain_to_conda \
     names_an_unsupported_bazel_and_does_not_run_it \

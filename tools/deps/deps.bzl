@@ -9,7 +9,8 @@
 
     cachalot_deps()
 
-Then depend on "@cachalot//:cachalot", and build with --cxxopt=-std=c++20.
+Then depend on "@cachalot//:cachalot", and build with GCC 16 and
+--cxxopt=-std=c++23.
 
 Everything comes from installed packages and nothing is downloaded. Stand-ins
 carry upstream's own repository names and labels; what a workspace has defined

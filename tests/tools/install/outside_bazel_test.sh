@@ -67,7 +67,7 @@ TEXT
 echo '#error "not this one"' > engine/types/ids.h
 cp engine/types/ids.h io/telemetry/log.h
 cp "${outside}" "${tree}/tests/tools/install/outside_simulation.cc" .
-printf 'build --cxxopt=-std=c++20\nbuild --nosandbox_debug\n' > .bazelrc
+printf 'build --cxxopt=-std=c++23\nbuild --nosandbox_debug\n' > .bazelrc
 [[ -z "${CACHALOT_OUTSIDE_CACHE:-}" ]] ||
   echo "build --disk_cache=${CACHALOT_OUTSIDE_CACHE}" >> .bazelrc
 

@@ -6,16 +6,17 @@
 # distribution: a header, a Python module (NAME.py), a file or a program. The
 # second half is empty if other distributions can do without the package.
 
-# What the programs of //tools are built from.
+# What the programs of //tools are built from, besides the GCC of versions.sh.
 program_packages=(
   bazel-bootstrap:
   bazel-rules-java:
   bazel-rules-proto:
   bazel-skylib:
+  binutils:
   flatbuffers-compiler:flatc
-  g++:g++
   libabsl-dev:absl/base/config.h
   libboost-dev:boost/beast/http/parser.hpp
+  libc6-dev:
   libcli11-dev:CLI/CLI.hpp
   libflatbuffers-dev:flatbuffers/flatbuffers.h
   libssl-dev:openssl/ssl.h
@@ -36,19 +37,14 @@ release_packages=(
   ca-certificates:/etc/ssl/certs/ca-certificates.crt
   default-jdk-headless:javac
   jq:jq
-  nodejs:node
   python3-pip:pip.py
   python3-setuptools:setuptools.py
   python3-wheel:wheel.py
   tzdata:/usr/share/zoneinfo/UTC
 )
 
-# For --config=arm64.
-arm64_packages=(g++-aarch64-linux-gnu:aarch64-linux-gnu-g++ python3:python3 qemu-user:qemu-aarch64)
-
 # What the tests need besides.
 test_packages=(
-  cmake:cmake
   curl:curl
   git:git
   golang-go:go
@@ -70,16 +66,16 @@ test_packages=(
   tzdata:/usr/share/zoneinfo/UTC
 )
 
-# For --config=clang, --config=fuzz and --config=second_stage.
-clang_packages=(clang:clang libclang-rt-dev:)
+# For --config=clang and --config=fuzz.
+clang_packages=(clang-22:clang-22 libclang-rt-22-dev:)
 
 # For --config=second_stage.
 second_stage_packages=(
   checkstyle:checkstyle
   chromium:chromium
   chromium-driver:chromedriver
-  clang-format:clang-format
-  clang-tidy:clang-tidy
+  clang-format-22:clang-format-22
+  clang-tidy-22:clang-tidy-22
   flake8:flake8.py
   haproxy:/usr/sbin/haproxy
   junit5:/usr/share/java/junit-jupiter-api.jar
@@ -118,7 +114,6 @@ needs_programs_only() {
         //tools:release | //tools/release:cachalot | //:cachalot)
         targets=$((targets + 1)) ;;
       clean | help | info | shutdown | version) return 0 ;;
-      --config=arm64) ;;
       --config*) return 1 ;;
       build | run | -*) ;;
       opt | dbg | fastbuild | [0-9]*) ;;  # what -c and -j say
@@ -130,32 +125,35 @@ needs_programs_only() {
 
 # needed ARGUMENT...: prints the entries that this command line needs.
 needed() {
-  local line=" $* "
-  line="${line// --config / --config=}"
   printf '%s\n' "${program_packages[@]}"
   if ! needs_programs_only "$@"; then
     printf '%s\n' "${packaging_packages[@]}" "${test_packages[@]}"
   elif builds_package "$@"; then
     printf '%s\n' "${packaging_packages[@]}"
   fi
-  case "${line}" in
-    *" --config=second_stage "*)
-      printf '%s\n' "${clang_packages[@]}" "${second_stage_packages[@]}"
-      ;&
-    *" //tools:release "*)
-      printf '%s\n' "${release_packages[@]}"
-      # Other builds of Node.js include npm, and conflict with Debian's package.
-      command -v npm >/dev/null || echo npm:npm
-      ;;
-    *" --config=arm64 "*) printf '%s\n' "${arm64_packages[@]}" ;;
-    *" --config=clang "* | *" --config=fuzz "*) printf '%s\n' "${clang_packages[@]}" ;;
-  esac
+  ! has_config second_stage "$@" || printf '%s\n' "${second_stage_packages[@]}"
+  ! needs_node "$@" || printf '%s\n' "${release_packages[@]}"
+  ! needs_clang "$@" || printf '%s\n' "${clang_packages[@]}"
+}
+
+# has_config PATTERN ARGUMENT...
+has_config() {
+  local line=" ${*:2} "
+  [[ "${line%% -- *} " =~ \ --config[=\ ]($1)\  ]]
+}
+
+needs_clang() {
+  has_config 'clang|fuzz' "$@"
+}
+
+# The second stage builds a release too.
+needs_node() {
+  has_config second_stage "$@" || [[ " $* " =~ \ /*tools:release\  ]]
 }
 
 # needs_debian ARGUMENT...: whether it needs more than environment.yml has.
 needs_debian() {
-  local line=" $* "
-  builds_package "$@" || [[ "${line%% -- *} " =~ \ --config[=\ ](arm64|clang|fuzz|second_stage)\  ]]
+  builds_package "$@" || needs_clang "$@" || has_config second_stage "$@"
 }
 
 builds_package() {

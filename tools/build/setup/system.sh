@@ -10,7 +10,6 @@ is_present() {
     *.py) python3 -c "import ${1%.py}" ;;
     *.h | *.hpp) "${CC:-g++}" -E -x c++ - <<<"#if !__has_include(<$1>)"$'\n#error\n#endif' ;;
     flatc) command -v "${FLATC:-flatc}" ;;
-    g++) command -v "${CC:-g++}" ;;
     *) command -v "$1" ;;
   esac >/dev/null 2>&1
 }
@@ -19,7 +18,7 @@ is_present() {
 system_lacks() {
   local entry
   # Without a compiler, nothing is known of the headers.
-  is_present g++ || set -- "g++:${CC:-g++}"
+  is_present "${CC:-g++}" || return 0
   for entry in "$@"; do
     is_present "${entry#*:}" || echo "${entry#*:}"
   done
