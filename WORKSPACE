@@ -10,23 +10,3 @@ load("//tools/deps:deps.bzl", "cachalot_deps", "cachalot_development_deps")
 cachalot_deps()
 
 cachalot_development_deps()
-
-# For packages, if the default compiler is not Debian's.
-
-load("//tools/install/debian:compiler.bzl", "debian_compiler")
-
-debian_compiler(name = "compiler_debian")
-
-# Both compilers at once, for the test that compares what they make.
-
-load("//tests/sim/builds:compiler.bzl", "compiler_toolchain")
-
-compiler_toolchain(
-    name = "compiler_gcc",
-    compiler = "g++",
-)
-
-compiler_toolchain(
-    name = "compiler_clang",
-    compiler = "clang",
-)

@@ -25,12 +25,7 @@ alias(
 # The agent, and the command line that talks to it.
 cc_binary(
     name = "cachalot",
-    # Each Debian release has another shared library of utf8proc, and one package
-    # is to install on all.
-    linkopts = select({
-        "//tools/build:not_debian": [],
-        "//conditions:default": ["-l:libutf8proc.a"],
-    }) + ["-Wl,--as-needed"],
+    linkopts = ["-Wl,--as-needed"],
     visibility = [
         "//tests:__subpackages__",
         "//tools:__subpackages__",

@@ -42,7 +42,7 @@ case "${0##*/} $*" in
     stop_unit
     start_unit
     ;;
-  "bazel test //..." | "bazel test //tests:quick" | "slow.sh " | "build_arm64.sh "*) ;;
+  "bazel test //..." | "bazel test //tests:quick" | "slow.sh ") ;;
   "bazel "*" //tools:"*)
     [[ "$*" =~ //tools:([a-z_]+) ]]
     grep -q "^    name = \"${BASH_REMATCH[1]}\",$" "${source}/BUILD"

@@ -1,5 +1,6 @@
 load("//tools/build:room.bzl", "room")
 load(":archive.bzl", "archive")
+load(":program.bzl", "program")
 
 # What is installed, and the program that does it:
 #
@@ -41,6 +42,8 @@ cc_binary(
     name = "libcachalot.so",
     linkopts = [
         "-Wl,-soname,libcachalot.so.0",
+        # For the libstdc++ of the Debian package.
+        "-Wl,--enable-new-dtags,-rpath,$$ORIGIN/cachalot",
         # gold would also export the instances of templates that libstdc++ has.
         "-fuse-ld=bfd",
         "-Wl,--version-script=$(location :exports.lds)",
@@ -60,6 +63,8 @@ cc_binary(
         "@com_google_absl//:shared",
     ],
 )
+
+program(name = "cachalot")
 
 room(
     name = "command_page",
@@ -81,9 +86,10 @@ genrule(
     outs = ["NOTICES"],
     cmd = """
         cat $(location notices.txt) > $@
-        $(location notices.sh) $$(cat $(location built_using.txt)) libssl-dev libxxhash-dev \\
-          libzstd-dev zlib1g-dev "libstdc++-$$(g++ -dumpversion)-dev" >> $@
+        CC=$(CC) $(location notices.sh) $$(cat $(location built_using.txt)) libssl-dev \\
+          libxxhash-dev libzstd-dev zlib1g-dev gcc >> $@
     """,
+    toolchains = ["@bazel_tools//tools/cpp:current_cc_toolchain"],
     tools = ["notices.sh"],
     visibility = ["//tools/release:__pkg__"],
 )
@@ -113,23 +119,23 @@ genrule(
 # The programs, and what their own definitions of their command lines say.
 [
     genrule(
-        name = program + "_files",
-        srcs = ["//tools:" + program],
+        name = name + "_files",
+        srcs = [binary],
         outs = [
-            "bin/" + program,
-            program + ".1",
-            program + ".bash",
+            "bin/" + name,
+            name + ".1",
+            name + ".bash",
         ],
         cmd = """
             cp $< $(location bin/{program})
             $< --man-page > $(location {program}.1)
             $< --bash-completion > $(location {program}.bash)
-        """.format(program = program),
+        """.format(program = name),
         visibility = ["//tools/release:__pkg__"],
     )
-    for program in [
-        "cachalot",
-        "simulate",
+    for name, binary in [
+        ("cachalot", ":cachalot"),
+        ("simulate", "//tools:simulate"),
     ]
 ]
 

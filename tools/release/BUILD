@@ -1,5 +1,4 @@
-load("//tools/build:room.bzl", "room")
-load("//tools/install/debian:for_debian.bzl", "for_debian")
+load("//tools/install:program.bzl", "program")
 
 # tools/bazel run -c opt //tools:release -- DIR
 
@@ -8,37 +7,16 @@ package(default_visibility = [
     "//tools:__pkg__",
 ])
 
-room(
-    name = "old_glibc",
-    alwayslink = True,
-)
-
-# //tools:cachalot with all libraries but the C library linked in. The archives
-# come first, so the shared libraries that follow are not needed.
-cc_binary(
+# For the archive and the image: it needs no library but the C library.
+program(
     name = "cachalot",
-    linkopts = ["-l:lib%s.a" % name for name in [
+    archives = [
         "ssl",
         "crypto",
-        "utf8proc",
         "xxhash",
         "z",  # for the OpenSSL of Debian 13
         "zstd",
-    ]] + [
-        "-Wl,--whole-archive,-l:libstdc++.a,--no-whole-archive",
-        "-static-libgcc",
-        "-Wl,--as-needed,--gc-sections",
     ],
-    deps = [
-        # Do not sort.
-        "//tools/cli:cachalot_main",
-        ":old_glibc",
-    ],
-)
-
-for_debian(
-    name = "program",
-    srcs = [":cachalot"],
 )
 
 sh_binary(
@@ -51,7 +29,7 @@ sh_binary(
     data = [
         "image.sh",
         "image_config.json",
-        ":program",
+        ":cachalot",
         "//tools:deb",
         "//tools/install:NOTICES",
         "//tools/install:cachalot.1",

@@ -44,6 +44,7 @@ installation() {
   start
   check
   /usr/bin/python3 -c 'import cachalot; cachalot.connect().lock("job").release()'
+  /usr/bin/python3 -c 'import cachalot; cachalot.Member("127.0.0.1:0").close()'
   setpriv --reuid nobody --regid cachalot --clear-groups cachalot run job -- true
   [[ "$(setpriv --reuid nobody --regid nogroup --clear-groups cachalot status 2>&1)" == *usermod* ]]
   # Any user could have made the directory now.
@@ -91,6 +92,9 @@ copy_machine() {
   mount -t tmpfs none copy/tmp
   mount -t tmpfs -o mode=755 none copy/usr/local
   mount --rbind /dev copy/dev
+  # Only Debian's libraries, as on a machine without the compiler.
+  find copy/etc/ld.so.conf.d -type f ! -name '*-linux-gnu.conf' -delete
+  ldconfig -r copy
   ip link set lo up
   cp "${package}" copy/tmp/new.deb
   [[ -z "${former}" ]] || cp "${former}" copy/tmp/old.deb
@@ -107,18 +111,16 @@ for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot{,-crontab}.se
   grep -q " root/root .* \./\(usr/\)\?${file}" <<<"${contents}"
 done
 [[ "$(dpkg-deb --field "${package}" Depends)" == *libssl3*libzstd1* ]]
-# A newer compiler than Debian's needs versions of symbols that Debian lacks.
+# Debian's libstdc++ is older than that of the compiler.
 dpkg-deb --extract "${package}" "${TEST_TMPDIR}/files"
-needed="$(objdump -p "${TEST_TMPDIR}"/files/usr/{bin/cachalot,lib/libcachalot.so.0} |
-  grep -oE '(GLIBCXX|CXXABI)_[0-9.]+' | sort -u)"
-dpkg-query --control-show "libstdc++6:$(dpkg --print-architecture)" symbols >"${TEST_TMPDIR}/symbols"
-for version in ${needed}; do grep -qF "@${version} " "${TEST_TMPDIR}/symbols"; done
+[[ ! "$(objdump -p "${TEST_TMPDIR}/files/usr/bin/cachalot")" =~ GLIBCXX|libstdc|libgcc ]]
+[[ "$(dpkg-deb --info "${package}" shlibs)" != *libstdc* ]]
 # Each Debian release has other versions of these.
 [[ ! "$(dpkg-deb --field "${package}" Depends)" =~ libabsl|libutf8proc ]]
 [[ "$(dpkg-deb --field "${package}" Built-Using)" == *nlohmann-json3* ]]
 dpkg-deb --fsys-tarfile "${package}" | tar -xO --wildcards '*/cachalot.service' |
   grep '^RuntimeDirectoryPreserve=yes'
-# The bytes of 0.10.0. Every cluster has edited this file, so after any change,
+# The bytes of the latest release. Every cluster has edited this file, so after any change,
 # even of a comment, dpkg asks which version to keep and unattended upgrades fail.
 [[ "$(dpkg-deb --fsys-tarfile "${package}" | tar -xO ./etc/cachalot/cachalot.toml | sha256sum)" == \
   "72e9bfbcbda57ff66c5d6c98a80e5c7dc9ec239cbdf969616a679aa9e4d39618  -" ]]

@@ -164,6 +164,56 @@ builds_a_program_in_c() {
     env LD_LIBRARY_PATH="${prefix}/lib" ./outside
 }
 
+# The project enables no C++, and ships the shared library beside its program.
+builds_a_cmake_project_in_c() {
+  cd "${work}/c"
+  cat > CMakeLists.txt <<'TEXT'
+cmake_minimum_required(VERSION 4.4)
+project(outside C)
+find_package(cachalot REQUIRED)
+foreach(kind cachalot static)
+  add_executable(with_${kind} outside.c)
+  target_link_libraries(with_${kind} PRIVATE cachalot::${kind})
+endforeach()
+install(IMPORTED_RUNTIME_ARTIFACTS cachalot::cachalot DESTINATION lib)
+TEXT
+  {
+    cmake -S . -B build -DCMAKE_PREFIX_PATH="${prefix}" && cmake --build build &&
+      cmake --install build --prefix shipped
+  } > cmake.log 2>&1 || fail "$(cat cmake.log)"
+  expect_output "* holds key under token *" build/with_static
+  expect_output "* holds key under token *" build/with_cachalot
+  cmp shipped/lib/libcachalot.so.0 "${prefix}/lib/libcachalot.so.0" || fail "the library is not shipped"
+}
+
+# refuses PATTERN COMMAND...
+refuses() {
+  local output
+  output="$("${@:2}" 2>&1)" && fail "${*:2} succeeds"
+  [[ "${output}" == *"$1"* ]] || fail "${*:2} says: ${output}"
+}
+
+# An older libstdc++ would lose the wake-ups of a std::stop_token.
+every_header_refuses_an_older_toolchain() {
+  local header older="${work}/older"
+  mkdir -p "${older}"
+  echo '#define _GLIBCXX_RELEASE 15' > "${older}/version"
+  for header in $(find "${prefix}/include" -name '*.h' ! -name cachalot.h); do
+    refuses "GCC 16 or later" g++ -E -Wfatal-errors -std=c++23 -I"${older}" -I"${prefix}/include" "${header}"
+  done
+  refuses "-std=c++23" g++ -E -Wfatal-errors -std=c++20 -I"${prefix}/include" "${outside}"
+}
+
+cmake_refuses_an_older_toolchain() {
+  cd "${work}/older"
+  local setting
+  for setting in "CMAKE_VERSION 4.3.9:CMake 4.4" "CMAKE_CXX_COMPILER_VERSION 15.2.0:GCC 16"; do
+    printf '%s\n' 'set(CMAKE_CXX_COMPILER_ID GNU)' 'set(CMAKE_CXX_COMPILER_VERSION 16)' \
+      "set(${setting%:*})" 'find_package(cachalot REQUIRED)' > find.cmake
+    refuses "needs ${setting#*:}" cmake -Dcachalot_DIR="${prefix}/lib/cmake/cachalot" -P find.cmake
+  done
+}
+
 # A member's thread, or an exit handler of the host, could use a static object
 # after its destructor. Those of <iostream> do no harm.
 nothing_is_destroyed_at_exit() {
@@ -262,6 +312,9 @@ exports_what_the_c_header_declares
 exports_nothing_but_the_api
 exports_the_whole_api
 builds_a_program_in_c
+builds_a_cmake_project_in_c
+every_header_refuses_an_older_toolchain
+cmake_refuses_an_older_toolchain
 nothing_is_destroyed_at_exit
 openssl_outlives_exit_handlers
 has_the_python_package

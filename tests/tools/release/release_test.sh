@@ -60,6 +60,7 @@ sha256sum --check SHA256SUMS
 [[ -s compose.yaml && -s kubernetes.yaml ]]
 grep -q 'Niels Lohmann' NOTICES
 grep -q '^openssl ' NOTICES
+grep -qx "gcc $(g++ -dumpfullversion)" NOTICES
 grep 'lacks /usr/share/doc' NOTICES && exit 1
 
 cd "${TEST_TMPDIR}"
@@ -75,7 +76,7 @@ grep NEEDED needs.txt | grep -vE 'lib[cm]\.so|ld-linux' && exit 1
 if grep -q '^12' /etc/debian_version; then
   [[ "$(grep -oP 'GLIBC_\K[0-9.]+' needs.txt | sort -V | tail -n 1)" == 2.34 ]]
 fi
-# This error is an exception, which needs the unwinder of old_glibc.cc.
+# This error is an exception, which needs the unwinder that is linked in.
 archive/cachalot --no-such-flag || (($? == 2))
 /usr/bin/python3 -m pip install --no-index --target python "${release}"/*-any.whl
 # Given the folder, pip prefers the wheel that has the program.

@@ -1,11 +1,4 @@
-load(":for_debian.bzl", "for_debian")
-
 # tools/bazel build -c opt //tools:deb
-
-for_debian(
-    name = "files",
-    srcs = ["//tools/install:files"],
-)
 
 genrule(
     name = "deb",
@@ -15,10 +8,11 @@ genrule(
         "postrm",
         "prerm",
         "rules",
-        ":files",
+        "//tools/install:files",
     ],
     outs = ["cachalot.deb"],
-    cmd = "$(location build.sh) $@ $(SRCS)",
+    cmd = "CC=$(CC) $(location build.sh) $@ $(SRCS)",
+    toolchains = ["@bazel_tools//tools/cpp:current_cc_toolchain"],
     tools = ["build.sh"],
     visibility = [
         "//tests/tools/install:__pkg__",

@@ -1,7 +1,8 @@
 #!/bin/bash
 #
 # build.sh PACKAGE FILE...: runs debhelper on the files that install.sh needs and
-# those of this folder. The same files give the same bytes.
+# those of this folder. The same files give the same bytes. CC names the compiler
+# that has built them.
 
 set -euo pipefail
 umask 022
