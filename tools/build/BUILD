@@ -1,3 +1,4 @@
+load(":levels.bzl", "LEVELS")
 load(":precompiled.bzl", "precompiled_header")
 
 # The macros from which the BUILD files are made. See README.md.
@@ -16,12 +17,6 @@ filegroup(
 config_setting(
     name = "separate_sources",
     define_values = {"sources": "separate"},
-)
-
-config_setting(
-    name = "separate_fastbuild",
-    define_values = {"sources": "separate"},
-    values = {"compilation_mode": "fastbuild"},
 )
 
 config_setting(
@@ -78,31 +73,9 @@ _COMMON_HEADERS = [
 
 # g++ compiles a unit at the level of its precompiled header, whatever the
 # unit's own options say. So each level needs a header.
-_OPTIMIZATION = select({
-    ":fastbuild": ["-Og"],
-    ":opt": ["-fno-semantic-interposition"],
-    "//conditions:default": [],
-})
-
-precompiled_header(
-    name = "common_headers",
-    copts = _OPTIMIZATION,
-    headers = _COMMON_HEADERS,
-)
-
-precompiled_header(
-    name = "hot_headers",
-    copts = select({
-        ":fastbuild": ["-O1"],
-        ":opt": ["-fno-semantic-interposition"],
-        "//conditions:default": [],
-    }),
-    headers = _COMMON_HEADERS,
-)
-
-precompiled_header(
-    name = "test_headers",
-    testonly = True,
-    copts = _OPTIMIZATION,
-    headers = _COMMON_HEADERS + ["gmock/gmock.h"],
-)
+[precompiled_header(
+    name = level + "_headers",
+    copts = copts,
+    headers = _COMMON_HEADERS + (["gmock/gmock.h"] if level.endswith("test") else []),
+    tags = ["manual"],
+) for level, copts in LEVELS.items()]

@@ -2,12 +2,15 @@
 
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
 
-def _precompile(ctx, toolchain, header):
+# Lets g++ grow to 512 MiB before it collects garbage.
+_RARE_COLLECTION = "--param=ggc-min-heapsize=524288"
+
+def _precompile(ctx, toolchain, header, copts):
     features = cc_common.configure_features(ctx = ctx, cc_toolchain = toolchain)
     variables = cc_common.create_compile_variables(
         cc_toolchain = toolchain,
         feature_configuration = features,
-        user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + ctx.attr.copts,
+        user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + copts,
         use_pic = True,
     )
     flags = cc_common.get_memory_inefficient_command_line(
@@ -30,30 +33,28 @@ def _precompile(ctx, toolchain, header):
 def _precompiled_header_impl(ctx):
     toolchain = find_cpp_toolchain(ctx)
     files = []
-    flags = ""
-    copying = ""
-
-    # Not in other workspaces, whose toolchains are unknown.
-    if "clang" not in toolchain.compiler_executable and not ctx.label.workspace_name:
+    copts = ctx.attr.copts
+    if "clang" in toolchain.compiler_executable:
+        # clang's -Og is its -O1.
+        copts = ["-O0" if copt == "-Og" else copt for copt in copts if not copt.startswith("-m")]
+    elif ctx.label.workspace_name:
+        # The toolchain is unknown, and the program may catch what a shared inline function throws.
+        copts = [copt for copt in copts if copt != "-fno-exceptions" and not copt.startswith("-m")]
+    else:
+        copts = [copt for copt in copts if toolchain.cpu == "k8" or not copt.startswith("-m")]
         header = ctx.actions.declare_file(ctx.label.name + "_precompiled.h")
         ctx.actions.write(header, "".join(["#include <%s>\n" % name for name in ctx.attr.headers]))
-        files = [header, _precompile(ctx, toolchain, header)]
-        flags = "-include " + header.path
-
-        # A cross compiler has the `cpu` of this machine.
-        if toolchain.cpu == "k8" and "aarch64" not in toolchain.compiler_executable:
-            copying = "-mstringop-strategy=libcall"
+        files = [header, _precompile(ctx, toolchain, header, copts)]
+        copts = copts + [_RARE_COLLECTION, "-include", header.path]
     return [
         CcInfo(compilation_context = cc_common.create_compilation_context(headers = depset(files))),
-        platform_common.TemplateVariableInfo({"FAST_COPIES": copying, "PRECOMPILED": flags}),
+        platform_common.TemplateVariableInfo({"PRECOMPILED": " ".join(copts)}),
     ]
 
-# A target that has this rule in `deps` and `toolchains` uses the headers with
-# the compiler option $(PRECOMPILED). If its other options differ too much, g++
-# parses the headers as usual. With clang the variable is empty.
-#
-# With $(FAST_COPIES), g++ on x86-64 clears and copies a struct of a few hundred
-# bytes with the C library instead of `rep stos`, which is slow to start.
+# A target that has this rule in `deps` and `toolchains` gets `copts` and the
+# headers with the compiler option $(PRECOMPILED). If its other options differ
+# too much, g++ parses the headers as usual. Options that begin with -m apply
+# only to g++ on x86-64.
 precompiled_header = rule(
     implementation = _precompiled_header_impl,
     attrs = {

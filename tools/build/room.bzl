@@ -2,6 +2,7 @@
 
 load("//tests/lint:tidy.bzl", "new_files", "tidy_test")
 load("//tests/mutation:folders.bzl", "check_is_mutated")
+load(":levels.bzl", "level_of")
 
 # Every room may use these. //tests/purity limits them for engine/ and sim/.
 ABSEIL = ["@com_google_absl//absl/" + name for name in [
@@ -33,63 +34,6 @@ _USERS = {
     "tests": ["tests"],
     "tools": ["tests", "tools"],
 }
-
-# Lets g++ grow to 512 MiB before it collects garbage. clang ignores the parameter.
-_RARE_COLLECTION = ["--param=ggc-min-heapsize=524288", "-Wno-unused-command-line-argument"]
-
-# The tests simulate thousands of clusters, so the rooms that run at each step
-# are optimized by default, too. They keep their assertions.
-_HOT = ["engine/" + name for name in ["base", "client", "consensus", "core", "locks", "membership", "node", "requests", "types", "wire"]] + [
-    "sim/" + name
-    for name in ["checkers", "clients", "explore", "judge", "model", "world"]
-]
-
-# Every lock request, real or simulated, passes through these rooms. g++ limits
-# inlining to a share of the unit's size, which a whole room uses up before its
-# hot functions. Early inlining does not count against that share.
-_REQUEST_PATH = ["engine/" + name for name in ["agent", "client", "consensus", "core", "holder", "locks", "node", "requests", "wire"]] + [
-    "io/" + name
-    for name in ["driver", "local", "os", "service"]
-] + ["sim/" + name for name in ["checkers", "clients", "judge", "model", "world"]] + [
-    "tools/agent/http",
-    "tools/agent/http_wire",
-    "tools/agent/json",
-]
-_MORE_INLINING = [
-    "--param=early-inlining-insns=30",
-    "--param=inline-unit-growth=200",
-    "--param=large-function-growth=400",
-    "--param=max-inline-insns-auto=30",
-    "--param=max-inline-insns-single=200",
-    "-Wno-unused-command-line-argument",
-]
-
-def _optimization(is_hot):
-    return select({
-        # g++ is as fast with -Og as with -O0, and writes a third of the code.
-        "//tools/build:fastbuild": ["-O1" if is_hot else "-Og"] + _RARE_COLLECTION,
-        "//tools/build:separate_fastbuild": ["-O1" if is_hot else "-O0"],
-        # Inlines position-independent code as that of a program is inlined.
-        # Mutants need the default: see tests/mutants/mutant.bzl.
-        "//tools/build:opt": ["-fno-semantic-interposition"],
-        "//conditions:default": [],
-    })
-
-# No lock request spends its time in these rooms or in tools/cli. An agent runs
-# much of their code when it starts, and that code then stays resident.
-_SMALL = ["tools/agent", "tools/agent/monitor", "tools/base"]
-
-def _headers_or_inlining():
-    if native.package_name() in _SMALL or native.package_name().startswith("tools/cli"):
-        return select({"//tools/build:opt": ["-Os"], "//conditions:default": ["$(PRECOMPILED)"]})
-    if native.package_name() not in _REQUEST_PATH:
-        return ["$(PRECOMPILED)"]
-
-    # A precompiled header would silently restore its own parameters.
-    return select({
-        "//tools/build:opt": _MORE_INLINING + ["-fomit-frame-pointer", "-fno-plt", "$(FAST_COPIES)"],
-        "//conditions:default": ["$(PRECOMPILED)"],
-    })
 
 def _join(name, srcs):
     """Generates one file of the sources, and returns its name."""
@@ -123,6 +67,7 @@ def joined_tests(name, parts):
       name: of the library.
       parts: rooms that were made with `is_part`.
     """
+    level = level_of(name + "_level", [native.package_name() if part[0] != "/" else part[2:].partition(":")[0] for part in parts])
     native.cc_library(
         name = name,
         testonly = True,
@@ -130,18 +75,14 @@ def joined_tests(name, parts):
             "//tools/build:separate_sources": [],
             "//conditions:default": [_join(name + "_unit", [part + "_srcs" for part in parts])],
         }),
-        copts = _optimization(False) + ["$(PRECOMPILED)"],
+        copts = ["$(PRECOMPILED)"],
         alwayslink = True,
         linkstatic = True,
-        toolchains = ["//tools/build:test_headers"],
+        toolchains = [level],
         visibility = ["//tests:__subpackages__"],
-        deps = parts,
+        deps = [level] + parts,
     )
     tidy_test(name, [part + "_new" for part in parts])
-
-def _precompiled():
-    package = native.package_name()
-    return "//tools/build:%s_headers" % ("test" if package.startswith("tests") else "hot" if package in _HOT else "common")
 
 def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = False, deps = [], copts = [], linkopts = [], **kwargs):
     """A cc_library whose sources are compiled together, and the test that lints its new files.
@@ -178,6 +119,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
     top = native.package_name().partition("/")[0]
     kwargs.setdefault("visibility", ["//%s:__subpackages__" % user for user in _USERS[top]])
     kwargs.setdefault("testonly", top == "tests")
+    level = level_of(name + "_level", [package])
     sources = {
         "//tools/build:separate_sources": srcs,
         "//conditions:default": [] if is_part else _joined(name, srcs, units),
@@ -186,11 +128,11 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
         name = name,
         srcs = select(sources),
         hdrs = hdrs,
-        copts = _optimization(package in _HOT) + _headers_or_inlining() + copts,
+        copts = ["$(PRECOMPILED)"] + copts,
         linkopts = linkopts,
         linkstatic = True,
-        toolchains = [_precompiled()],
-        deps = ABSEIL + [_precompiled()] + deps,
+        toolchains = [level],
+        deps = ABSEIL + [level] + deps,
         **kwargs
     )
     if not is_part:

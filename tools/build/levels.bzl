@@ -1,0 +1,72 @@
+"""How each room is optimized. See README.md."""
+
+def _below(top, folders):
+    return [top + "/" + folder for folder in folders.split(" ")]
+
+# The tests simulate thousands of clusters, and these rooms run at each step.
+_SIMULATED_STEP = _below("engine", "base client consensus core locks membership node requests types wire") + \
+                  _below("sim", "checkers clients explore judge model world")
+
+# Lock requests spend their time in these rooms.
+_REQUEST_PATH = _below("engine", "agent base client consensus core holder locks node requests storage types wire") + \
+                _below("io", "api disk driver local net os secure service thin") + \
+                _below("tools", "agent/http agent/http_wire agent/json dev/benchmark")
+
+# Nothing throws or catches below these folders.
+_PURE = ["engine", "sim", "tests/engine", "tests/scenarios", "tests/sim"]
+
+# These share the inline functions of nlohmann/json with rooms that catch.
+_WITH_JSON = ["sim/clients", "sim/report", "tests/sim/report"]
+
+# Inlines position-independent code as that of a program is inlined. Mutants
+# need the default: see tests/mutants/mutant.bzl.
+_RELEASE = ["-fno-semantic-interposition"]
+
+# The options of each level. //tools/build has a target NAME_headers for each.
+LEVELS = {
+    # By default. g++ is as fast with -Og as with -O0, and writes a third of the code.
+    "common": ["-Og"],
+    "hot": ["-O1"],
+    "test": ["-Og"],
+    "pure_common": ["-Og", "-fno-exceptions"],
+    "pure_hot": ["-O1", "-fno-exceptions"],
+    "pure_test": ["-Og", "-fno-exceptions"],
+    # With -c opt.
+    "release_rare": _RELEASE + ["-Og"],
+    "release_common": _RELEASE + ["-O1"],
+    "release_hot": _RELEASE + ["-O2", "-fomit-frame-pointer", "-fno-plt", "-mstringop-strategy=libcall"],
+    "release_test": _RELEASE + ["-O2"],
+    # With -c dbg.
+    "debug": [],
+}
+
+def _is_below(package, folders):
+    return any([(package + "/").startswith(folder + "/") for folder in folders])
+
+def _default_level(package):
+    level = "test" if _is_below(package, ["tests"]) else "hot" if package in _SIMULATED_STEP else "common"
+    return "pure_" + level if _is_below(package, _PURE) and not _is_below(package, _WITH_JSON) else level
+
+def _release_level(package):
+    if _is_below(package, ["tests"]):
+        return "release_test"
+    if package in _REQUEST_PATH:
+        return "release_hot"
+    if _is_below(package, ["sim", "tools/dev/simulator"]) and package not in _SIMULATED_STEP:
+        return "release_rare"
+    return "release_common"
+
+def level_of(name, packages):
+    """Declares the precompiled header that suits all the packages, and returns its label."""
+    defaults = {_default_level(package): None for package in packages}.keys()
+    native.alias(
+        name = name,
+        actual = select({
+            "//tools/build:fastbuild": "//tools/build:%s_headers" % (defaults[0] if len(defaults) == 1 else "test"),
+            "//tools/build:opt": "//tools/build:%s_headers" % _release_level(packages[0]),
+            "//conditions:default": "//tools/build:debug_headers",
+        }),
+        tags = ["manual"],
+        visibility = ["//visibility:private"],
+    )
+    return ":" + name
