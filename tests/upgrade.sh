@@ -1,12 +1,10 @@
 #!/bin/bash
 #
-# upgrade.sh [BAZEL_OPTION...]: builds the former release from git, upgrades
+# upgrade.sh [BAZEL_OPTION...]: builds the latest release from git, upgrades
 # three of its agents to this checkout under running jobs, rolls them back,
 # upgrades them again and finalizes the upgrade, if it has new features.
 #
-# FORMER_RELEASE may name an earlier release than the latest, such as 0.10.0.
-# FORMER_PROGRAM and NEW_PROGRAM may each name a `cachalot`
-# that is already built.
+# FORMER_PROGRAM and NEW_PROGRAM may each name a `cachalot` that is already built.
 
 set -euo pipefail
 
@@ -14,8 +12,7 @@ former="${FORMER_PROGRAM:+$(realpath -e "${FORMER_PROGRAM}")}"
 new="${NEW_PROGRAM:+$(realpath -e "${NEW_PROGRAM}")}"
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-latest="$(basename -a tests/released/[0-9]* | sort -V | tail -n 1)"
-former_commit="$(cat "tests/released/${FORMER_RELEASE:-${latest}}/commit.txt")"
+former_commit="$(cat tests/released/[0-9]*/commit.txt)"
 
 # build_former FOLDER [BAZEL_OPTION...]: creates FOLDER/cachalot.
 build_former() (
@@ -27,8 +24,6 @@ build_former() (
   fi
   mkdir -p "${folder}/source"
   git archive "${former_commit}" | tar -x -C "${folder}/source"
-  # Former releases were written for Debian's compiler, and a newer one warns.
-  [[ ! -e /etc/debian_version || ! -x /usr/bin/gcc ]] || export CC="${CC:-/usr/bin/gcc}"
   cd "${folder}/source"
   trap 'tools/bazel shutdown' EXIT
   tools/bazel build "$@" //tools:cachalot

@@ -15,8 +15,8 @@ from tests.released.survey import PATIENCE_S, Agent, await_true, free_address, o
 
 FORMER = os.environ["FORMER_PROGRAM"]
 NEW = os.environ["NEW_PROGRAM"]
-# The latest release that added a feature. An upgrade from an earlier one must be finalized.
-LATEST_FEATURES = [0, 11, 0]
+# Whether this checkout has a feature that the latest release lacks, and so must be finalized.
+ADDS_FEATURES = False
 NAMES = ["a", "b", "c"]
 WEEK_MS = 7 * 24 * 3600 * 1000
 # A round writes 3 MiB, and an agent compacts its log at 16 MiB.
@@ -29,7 +29,7 @@ def release_of(program):
 
 
 def lacks_features(program):
-    return [int(number) for number in release_of(program).split(".")] < LATEST_FEATURES
+    return ADDS_FEATURES and program == FORMER
 
 
 def end(process):

@@ -4,12 +4,13 @@ The copy is linked in front of the libraries. A library still contains the
 original, because a room is compiled as one unit, and the linker keeps the first
 of two definitions. Calls within that unit reach the copy too: g++ does not
 inline a function of position-independent code that may be replaced. -c opt
-lifts that rule (//tools/build:room.bzl), so mutants are never built with it.
+lifts that rule (//tools/build:levels.bzl), so mutants are never built with it.
 """
 
 SIMULATOR = "//tools:simulate"
 
 _HEADERS = "//tools/build:common_headers"
+_PARTS = 5
 _PYTHON = "//tests/mutation:python.sh"
 
 def _without_opt_impl(settings, _attr):
@@ -70,7 +71,7 @@ def _mutant(name, source, test):
         # The original's includes are checked.
         features = ["-layering_check"],
         linkopts = ["-Wl,--allow-multiple-definition", "-s"],
-        copts = ["-Og", "$(PRECOMPILED)"],
+        copts = ["$(PRECOMPILED)"],
         toolchains = [_HEADERS],
         deps = [_HEADERS, "//tools/dev/simulator:simulate_main" if is_simulator else test + "_body"],
         **common
@@ -110,6 +111,24 @@ def mutants(name, caught_by):
         tags = ["manual"],
         visibility = ["//tools:__pkg__"],
     )
+
+    # The stages of tests/slow.sh.
+    for part in range(_PARTS):
+        files = "part_%d_files" % (part + 1)
+        _mutant_files(
+            name = files,
+            testonly = True,
+            srcs = names[part * len(names) // _PARTS:(part + 1) * len(names) // _PARTS],
+            tags = ["manual"],
+        )
+        native.sh_binary(
+            name = "part_%d" % (part + 1),
+            testonly = True,
+            srcs = [_PYTHON],
+            args = ["tests.mutants.run", "--without-shrinking"],
+            data = [files],
+            tags = ["manual"],
+        )
     native.sh_test(
         name = "edits_test",
         size = "small",

@@ -1,4 +1,3 @@
-load("//tests:stages.bzl", "SECOND_STAGE")
 load("//tools/build:room.bzl", "room")
 load(":folders.bzl", "MUTATED")
 
@@ -44,7 +43,6 @@ room(name = "switches")
     testonly = True,
     srcs = [folder + "_mutants.cc"],
     copts = [
-        "-Og",
         "-fno-semantic-interposition",
         "-w",
         "$(PRECOMPILED)",
@@ -81,12 +79,13 @@ sh_binary(
     tags = ["manual"],
 )
 
+# It compiles the engine again, so tests/slow.sh runs it.
 sh_test(
     name = "sample_test",
     srcs = ["python.sh"],
     args = ["tests.mutation.sample_test"],
     data = _FILES + ["sample.tsv"],
-    tags = SECOND_STAGE,
+    tags = ["manual"],
 )
 
 sh_test(
