@@ -186,7 +186,7 @@ void CallTable::CheckInvariants() const {
     }
     if (!call.may_be_retried()) continue;
     const auto all = Copies(acquire->terms.holder, acquire->terms.attempt);
-    CHECK(absl::c_linear_search(all, request)) << request;
+    CHECK(std::ranges::contains(all, request)) << request;
     if (all.front() == request) ++copies;
   }
   CHECK(open == upkeep_lane_.open_count() + read_lane_.open_count());

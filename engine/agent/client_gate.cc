@@ -111,7 +111,7 @@ std::vector<std::string> ClientGate::ListScopes(
     }
   }
   // A client takes the first that fits, so the widest comes first.
-  std::sort(scopes.begin(), scopes.end());
+  std::ranges::sort(scopes);
   return scopes;
 }
 

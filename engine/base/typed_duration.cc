@@ -59,10 +59,9 @@ std::optional<absl::Duration> ParseTypedDuration(absl::string_view text) {
     const std::string name =
         absl::StrCat(" ", TakeLeading(rest, "abcdefghijklmnopqrstuvwxyz"), " ");
     const auto* const unit =
-        std::find_if(std::begin(kDurationUnits), std::end(kDurationUnits),
-                     [&name](const DurationUnit& each) {
-                       return absl::StrContains(each.names, name);
-                     });
+        std::ranges::find_if(kDurationUnits, [&name](const DurationUnit& each) {
+          return absl::StrContains(each.names, name);
+        });
     absl::Duration part;
     if (unit == std::end(kDurationUnits) ||
         !absl::ParseDuration(absl::StrCat(number, unit->base), &part)) {

@@ -38,12 +38,11 @@ void Shorten(Expire& expire, size_t entry_bytes) {
   const size_t sessions = std::max<size_t>(1, entry_bytes / 2 / kExpiryBytes);
   if (expire.sessions.size() > sessions) expire.sessions.resize(sessions);
   size_t bytes = expire.sessions.size() * kExpiryBytes;
-  const auto rest = std::find_if(expire.locks.begin(), expire.locks.end(),
-                                 [&](const auto& lock) {
-                                   const bool is_first = bytes == 0;
-                                   bytes += lock.key.size() + kExpiryBytes;
-                                   return !is_first && bytes > entry_bytes;
-                                 });
+  const auto rest = std::ranges::find_if(expire.locks, [&](const auto& lock) {
+    const bool is_first = bytes == 0;
+    bytes += lock.key.size() + kExpiryBytes;
+    return !is_first && bytes > entry_bytes;
+  });
   expire.locks.erase(rest, expire.locks.end());
 }
 
@@ -53,7 +52,7 @@ void IntroduceLearnersToSuccessors(NodeCore& core,
                                    const std::vector<Voter>& learners) {
   const std::vector<NodeId> voters =
       IdsOf(core.consensus.configuration().voters);
-  if (absl::c_linear_search(voters, core.id())) return;
+  if (std::ranges::contains(voters, core.id())) return;
   Gossip gossip;
   for (const Voter& learner : learners) {
     if (!core.consensus.IsVoter(learner.id))
@@ -71,7 +70,7 @@ void LiftValidityLimit(NodeCore& core) {
   const absl::Duration limit = core.consensus.configuration().validity_max;
   if (limit == absl::ZeroDuration() || limit >= options.validity_max) return;
   const bool is_founder = options.is_own_seed ||
-                          absl::c_linear_search(options.founders, options.name);
+                          std::ranges::contains(options.founders, options.name);
   if (is_founder && options.memory.has_value() &&
       core.consensus.CanChangeVoters()) {
     core.consensus.LimitValidity(core.now.slow, options.validity_max);

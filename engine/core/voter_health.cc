@@ -22,7 +22,7 @@ constexpr int kSteadyFactor = 3;
 // As far as their addresses show.
 bool IsOnOneMachine(const NodeCore& core) {
   const auto& members = core.membership.others();
-  return std::all_of(members.begin(), members.end(), [&](const auto& m) {
+  return std::ranges::all_of(members, [&](const auto& m) {
     return m.second.state > MemberState::kSuspect ||
            core.IsOfThisMachine(m.second.address);
   });
@@ -62,7 +62,7 @@ bool HasDiskProblem(const NodeCore& core, NodeId voter) {
   if (voter == core.id()) return core.profile.has_disk_problem;
   const NodeId leader = core.consensus.leader();
   if (!leader.IsNone() && leader != core.id())
-    return absl::c_linear_search(core.roster.DiskProblemsBy(leader), voter);
+    return std::ranges::contains(core.roster.DiskProblemsBy(leader), voter);
   // The member list decides whether the voter runs, because a voter that cannot
   // save a new term answers no Append of that term.
   const auto member = core.membership.others().find(voter);
@@ -185,7 +185,7 @@ std::vector<VoterHealth> JudgeVoters(const NodeCore& core, NodeId kicked) {
   const auto& members = core.membership.others();
   const auto address_is_taken = [&](const Voter& voter) {
     const Address address = core.AddressOf(voter.id).value_or(voter.address);
-    return std::any_of(members.begin(), members.end(), [&](const auto& m) {
+    return std::ranges::any_of(members, [&](const auto& m) {
       return m.second.address == address && m.first != voter.id &&
              m.second.state == MemberState::kAlive &&
              core.membership.ProvenSince(m.first) != SlowInstant::Never();
@@ -279,7 +279,7 @@ Survival FindSurvival(const NodeCore& core) {
     }
     Survival::Voter& added = survival.voters.emplace_back();
     added.id = voter.id;
-    added.is_outgoing = !absl::c_linear_search(configuration.voters, voter);
+    added.is_outgoing = !std::ranges::contains(configuration.voters, voter);
     added.zone = core.FindProfile(voter.id).zone;
     added.address = core.AddressOf(voter.id).value_or(voter.address);
     added.has_disk_problem = HasDiskProblem(core, voter.id);
@@ -309,11 +309,10 @@ Survival FindSurvival(const NodeCore& core) {
   for (Survival::Voter& voter : survival.voters) {
     voter.is_alive &=
         core.consensus.leads() ||
-        !absl::c_linear_search(core.roster.FailingBy(core.consensus.leader()),
+        !std::ranges::contains(core.roster.FailingBy(core.consensus.leader()),
                                voter.id);
   }
-  std::sort(survival.voters.begin(), survival.voters.end(),
-            [](const auto& a, const auto& b) { return a.id < b.id; });
+  std::ranges::sort(survival.voters, {}, &Survival::Voter::id);
   const auto keeps_log = [&](const Survival::Voter& voter) {
     return core.FindProfile(voter.id).keeps_log;
   };

@@ -90,8 +90,7 @@ void VoterSurvey::PingVoters(NodeCore& core) {
 
 void VoterSurvey::OnAck(NodeCore& core, NodeId from, const Ack& ack) {
   const uint64_t probe = ack.probe | kStreamBit;
-  const auto round = absl::c_find_if(
-      rounds_, [&](const Round& r) { return r.probe == probe; });
+  const auto round = std::ranges::find(rounds_, probe, &Round::probe);
   if (round == rounds_.end() || !core.consensus.IsVoter(from)) return;
   Peer& peer = peers_[from];
   if (peer.answered >= probe) return;

@@ -242,7 +242,7 @@ void StatusKeeper::Inherit(JobStatus stored, JobPort& port) {
     stored.EndRun(JobRun::kInterrupted, std::nullopt);
   }
   own_.dropped += stored.dropped;
-  own_.drops.insert(own_.drops.end(), stored.drops.begin(), stored.drops.end());
+  own_.drops.append_range(stored.drops);
   own_.drops.resize(std::min(own_.drops.size(), JobStatus::kHistoryMax));
   if (own_.runs == 0 && !own_.current.has_value()) {
     own_.retry = stored.retry;
@@ -253,7 +253,7 @@ void StatusKeeper::Inherit(JobStatus stored, JobPort& port) {
   own_.failures += stored.failures;
   if (!own_.last_success.has_value()) own_.last_success = stored.last_success;
   std::vector<JobRun>& history = own_.history;
-  history.insert(history.end(), stored.history.begin(), stored.history.end());
+  history.append_range(stored.history);
   history.resize(std::min(history.size(), JobStatus::kHistoryMax));
   own_.forced_ends = MergeEnds(own_.forced_ends, std::move(stored.forced_ends));
 }

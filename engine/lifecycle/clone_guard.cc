@@ -1,5 +1,6 @@
 #include "engine/lifecycle/clone_guard.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <type_traits>
 #include <variant>
@@ -40,7 +41,7 @@ bool BelievesObjection(const NodeCore& core,
   if (envelope.from == core.leader()) return true;
   if (!core.HasOnlyVote())
     return known < own && core.consensus.IsVoter(envelope.from);
-  return known < own || absl::c_linear_search(unheard, envelope.from_address);
+  return known < own || std::ranges::contains(unheard, envelope.from_address);
 }
 
 std::vector<MemberFact>* FindGossip(Message& message) {
@@ -188,9 +189,8 @@ void CloneGuard::NoteConflict(const NodeCore& core, const Envelope& envelope) {
     conflict.heard_at = now;
     if (conflict.is_reported || now - conflict.since < kConflictGrace) return;
     conflict.is_reported = true;
-    return core.Observe([&] {
-      return DuplicateFound{conflict.id, conflict.address};
-    });
+    return core.Observe(
+        [&] { return DuplicateFound{conflict.id, conflict.address}; });
   }
   if (conflicts_.size() < kConflictsMax)
     conflicts_.push_back({envelope.from, envelope.from_address, now, now});

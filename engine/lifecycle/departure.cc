@@ -250,8 +250,7 @@ bool Departure::EndWithLastVote(NodeCore& core) {
     return true;
   }
   const std::vector<Voter>& voters = core.consensus.configuration().voters;
-  const auto self = absl::c_find_if(
-      voters, [&](const Voter& voter) { return voter.id == core.id(); });
+  const auto self = std::ranges::find(voters, core.id(), &Voter::id);
   // Without a vote it hands over to one that has.
   if (self != voters.end() && core.consensus.CanChangeVoters()) {
     core.consensus.ChangeVoters(core.now.slow, {*self});

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "absl/algorithm/container.h"
 #include "absl/container/btree_set.h"
 #include "absl/time/time.h"
 #include "engine/birth/decision.h"
@@ -70,7 +69,7 @@ std::optional<PushPull> LossRecovery::AskForFormerVotes(
   // Founders that may recover have to hear of each other again and again (B14).
   for (const auto& [id, fact] : others) {
     if (!core.MayRecover()) break;
-    if (absl::c_linear_search(core.options.founders, fact.name)) {
+    if (std::ranges::contains(core.options.founders, fact.name)) {
       asked.insert(id);
     }
   }

@@ -5,7 +5,6 @@
 #include <tuple>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -16,7 +15,7 @@ using Order = Situation::Order;
 // Whether the two processes would bootstrap a cluster together.
 bool AreCofounders(const NodeCore& core, const PushPull& list) {
   return list.founders.size() > 1 && list.founders == core.options.founders &&
-         absl::c_linear_search(list.founders, core.options.name);
+         std::ranges::contains(list.founders, core.options.name);
 }
 
 // The cluster that the sender remembers, unless the last member has left it.
@@ -67,7 +66,7 @@ void Mandate::Meet(const NodeCore& core, const Memory& memory,
   if (!is_rival) rivals_.erase(peer.id);
   const bool are_cofounders = AreCofounders(core, list) &&
                               peer.name != core.options.name &&
-                              absl::c_linear_search(list.founders, peer.name);
+                              std::ranges::contains(list.founders, peer.name);
   if (are_cofounders || list.claim.is_sole_founder)
     is_initialized_ |= list.claim.is_initialized;
   if (!are_cofounders) return;

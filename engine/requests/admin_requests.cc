@@ -76,10 +76,9 @@ std::optional<ReadResult> FinalizeUpgrade(NodeCore& core,
 }  // namespace
 
 void AdminRequests::AddOrder(const NodeCore& core, NodeId from, Read&& read) {
-  const bool is_known =
-      std::any_of(orders_.begin(), orders_.end(), [&](const Order& order) {
-        return order.from == from && order.read.number == read.number;
-      });
+  const bool is_known = std::ranges::any_of(orders_, [&](const Order& order) {
+    return order.from == from && order.read.number == read.number;
+  });
   if (is_known || orders_.size() >= limits::kOrdersMax) return;
   orders_.push_back(
       {.from = from, .read = std::move(read), .came = core.now.slow});

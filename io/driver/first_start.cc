@@ -1,9 +1,9 @@
 #include "io/driver/first_start.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/wire/message.h"
@@ -22,7 +22,7 @@ bool MayBootstrap(const Node& node) {
   if (node.membership().IntroduceSelf().founds_by_order) return true;
   if (options.founders.empty())
     return options.bootstrap || options.force_bootstrap || options.is_own_seed;
-  return absl::c_linear_search(options.founders, options.name);
+  return std::ranges::contains(options.founders, options.name);
 }
 
 Answer DescribeExistingCluster(const Node& node) {

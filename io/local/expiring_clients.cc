@@ -28,7 +28,7 @@ std::string ExpiringClients::Describe(absl::Time now) {
   for (const auto& [name, client] : by_name_) {
     first.emplace_back(client.end, name);
   }
-  std::sort(first.begin(), first.end());
+  std::ranges::sort(first);
   first.resize(std::min(first.size(), kNamedMax));
   const size_t more = by_name_.size() - first.size();
   const auto append = [](std::string* text, const auto& each) {

@@ -34,7 +34,7 @@ void LogOrPrint(Logger* log, LogEvent event, LogText text) {
 LogText WithKeys(absl::string_view before, std::vector<std::string> keys) {
   constexpr size_t kNamedMax = 20;
   const size_t count = keys.size();
-  std::sort(keys.begin(), keys.end());
+  std::ranges::sort(keys);
   keys.resize(std::min(count, kNamedMax));
   std::string list = absl::StrJoin(keys, ", ");
   if (count > kNamedMax)

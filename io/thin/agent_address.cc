@@ -40,10 +40,9 @@ std::optional<absl::StatusOr<Address>> AgentAddress::Next() {
   }
   if (known_.empty()) return std::nullopt;
   // Name servers rotate their answers, so the order is our own.
-  std::sort(known_.begin(), known_.end(), [](const auto& a, const auto& b) {
-    return std::pair(!a.IsV4(), a) < std::pair(!b.IsV4(), b);
-  });
-  auto next = std::find(known_.begin(), known_.end(), last_);
+  std::ranges::sort(known_, {},
+                    [](const auto& a) { return std::pair(!a.IsV4(), a); });
+  auto next = std::ranges::find(known_, last_);
   if (next != known_.end()) ++next;
   last_ = next == known_.end() ? known_.front() : *next;
   return last_;

@@ -302,8 +302,7 @@ void ProtocolUser::OnReply(const Replied& replied) {
                                token,
                                {{request.lock.key, request.lock.demand}},
                                request.lock.holding};
-    grant.keys.insert(grant.keys.end(), request.lock.also.begin(),
-                      request.lock.also.end());
+    grant.keys.append_range(request.lock.also);
     if (request.secret != 0) shared_.grants.push_back(grant);
   }
   if (request.new_secret != 0) {

@@ -1,8 +1,7 @@
 #include "sim/checkers/vote_rules.h"
 
+#include <algorithm>
 #include <optional>
-
-#include "absl/algorithm/container.h"
 
 namespace cachalot::sim {
 
@@ -13,7 +12,7 @@ void VoteRules::ObserveNode(NodeId id, const NodeOptions& options) {
       .is_agent = options.is_agent,
       .is_application = !options.is_agent && !options.keeps_log &&
                         options.vote != VotePolicy::kPrefer &&
-                        !absl::c_linear_search(options.founders, options.name),
+                        !std::ranges::contains(options.founders, options.name),
       .declines = options.vote == VotePolicy::kNever};
 }
 

@@ -1,9 +1,8 @@
 #include "sim/clients/embedded_cron.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
-
-#include "absl/algorithm/container.h"
 
 namespace cachalot::sim {
 
@@ -64,7 +63,7 @@ void EmbeddedCron::CarryOut(World& world) {
   for (auto& [request, body] : out.requests)
     requests_[world.Submit(host_, std::move(body))] = request;
   for (const auto& [sent_as, request] : requests_) {
-    if (absl::c_linear_search(out.withdrawals, request))
+    if (std::ranges::contains(out.withdrawals, request))
       world.Withdraw(host_, sent_as);
   }
 }

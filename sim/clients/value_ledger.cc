@@ -1,5 +1,6 @@
 #include "sim/clients/value_ledger.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -19,7 +20,7 @@ std::string ValueFor(const std::string& key) {
 bool IsOnDisk(const Disk& disk, const std::string& key) {
   const std::string value = ValueFor(key);
   const auto is_in_file = [&](const Backup& file) {
-    return absl::c_linear_search(file.values, KeptValue(key, value));
+    return std::ranges::contains(file.values, KeptValue(key, value));
   };
   const SavedState& log = disk.contents();
   return (disk.pending_values() != nullptr &&

@@ -33,7 +33,7 @@ Memory DataDirectory::Open(bool force_bootstrap) {
 void DataDirectory::Save(const StateChange& change) {
   saved.Apply(change);
   if (change.restore == nullptr) return;
-  orphans.insert(orphans.end(), change.orphans.begin(), change.orphans.end());
+  orphans.append_range(change.orphans);
   pending = change.restore;
   if (pending->memory.cluster.IsNone()) pending.reset();
 }

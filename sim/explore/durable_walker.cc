@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/check.h"
@@ -195,8 +194,8 @@ Moves DurableWalker::Draw(uint64_t walk, uint64_t host_count) const {
   std::vector<const MoveKind*> urn;
   for (const MoveKind& kind : MoveKinds()) {
     const bool is_chosen =
-        random.Chance(1, 2) || absl::c_linear_search(kBasicMoves, kind.name);
-    if (is_chosen && !absl::c_linear_search(options_.without, kind.name)) {
+        random.Chance(1, 2) || std::ranges::contains(kBasicMoves, kind.name);
+    if (is_chosen && !std::ranges::contains(options_.without, kind.name)) {
       urn.insert(urn.end(), kind.weight, &kind);
     }
   }

@@ -194,8 +194,7 @@ bool DestroyMajority(World& world, Nemesis& nemesis) {
   for (const HostId host : ListRunning(world)) {
     const bool is_founder =
         !names_founders || !world.node_options(host).founders.empty();
-    const bool survives =
-        std::find(voters.begin(), voters.end(), host) == voters.end();
+    const bool survives = !std::ranges::contains(voters, host);
     is_remembered |= survives && is_founder &&
                      world.node(host)->identity().cluster ==
                          world.node(*leader)->identity().cluster;

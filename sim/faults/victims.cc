@@ -44,14 +44,12 @@ HostId Victims::PickAny(const World& world) {
 }
 
 HostId Victims::PickFrom(const World& world, const std::vector<HostId>& hosts) {
-  if (std::find(hosts.begin(), hosts.end(), target_) != hosts.end())
-    return target_;
+  if (std::ranges::contains(hosts, target_)) return target_;
   const uint64_t choice = chance_.Below(hosts.size() + (hosts.size() + 1) / 2);
   if (choice < hosts.size()) return hosts[choice];
   const std::optional<HostId> leader = FindLatestLeader(world);
   const bool may_pick_leader =
-      leader.has_value() &&
-      std::find(hosts.begin(), hosts.end(), *leader) != hosts.end();
+      leader.has_value() && std::ranges::contains(hosts, *leader);
   return may_pick_leader ? *leader : hosts[choice - hosts.size()];
 }
 

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/time/time.h"
 #include "engine/jobs/job_status.h"
 
@@ -43,8 +42,8 @@ Complaint CheckDescription(const JobStatus& status, const JobOptions& job) {
 }
 
 Complaint CheckHistory(const JobStatus& status, const JobJudge::Runs& runs) {
-  const auto failures = static_cast<uint64_t>(absl::c_count_if(
-      runs, [](const SimulatedRun& run) { return run.HasFailed(); }));
+  const auto failures = static_cast<uint64_t>(
+      std::ranges::count_if(runs, &SimulatedRun::HasFailed));
   if (status.runs != runs.size() || status.failures != failures ||
       status.history.size() != std::min(runs.size(), JobStatus::kHistoryMax) ||
       status.last_success.has_value() != (failures < runs.size())) {

@@ -4,8 +4,6 @@
 #include <set>
 #include <variant>
 
-#include "absl/algorithm/container.h"
-
 namespace cachalot::sim {
 
 RunnerProcess::RunnerProcess(const Shared& shared, std::string host,
@@ -136,7 +134,7 @@ void RunnerProcess::CarryOut() {
   }
   for (auto& [request, body] : out.requests) Submit(request, std::move(body));
   for (const auto& [sent_as, sent] : requests_) {
-    if (absl::c_linear_search(out.withdrawals, sent.request))
+    if (std::ranges::contains(out.withdrawals, sent.request))
       shared_.clients.Find(id_)->Withdraw(shared_.world, sent_as);
   }
 }

@@ -32,9 +32,8 @@ bool DeclaresLoss(const JudgedStep& step) {
   const auto* const list =
       envelope.ok() ? std::get_if<PushPull>(&envelope->message) : nullptr;
   return list != nullptr &&
-         std::ranges::any_of(list->predecessors, [&](const Predecessor& lost) {
-           return lost.cluster == step.cluster;
-         });
+         std::ranges::contains(list->predecessors, step.cluster,
+                               &Predecessor::cluster);
 }
 
 // Whether the voters that a node knew when it gave up its cluster could elect a
@@ -51,8 +50,8 @@ bool CouldElect(const JudgedStep& step) {
   }
   const Configuration& known = step.process.log.known_voters();
   const auto is_broken = [&able](const std::vector<Voter>& voters) {
-    const auto running = std::count_if(
-        voters.begin(), voters.end(),
+    const auto running = std::ranges::count_if(
+        voters,
         [&able](const Voter& voter) { return able.contains(voter.id); });
     return !voters.empty() &&
            static_cast<size_t>(running) < MajorityOf(voters.size());
@@ -151,15 +150,13 @@ bool DepartureJudge::TakesQuorumAlong(const JudgedStep& step) const {
   if (CanCommit(able, FindKnownVoters(step.evidence, step.world, step.cluster)))
     return false;
   // A member stays unless it was asked to leave at the same time.
-  return std::any_of(
-      step.evidence.processes.begin(), step.evidence.processes.end(),
-      [&](const auto& running) {
-        const ProcessRecord& other = running.second;
-        return able.contains(other.node) && other.log.last() > LogIndex() &&
-               !known[0].HasKicked(other.node) &&
-               (!other.departure.leaves_ || other.departure.comes_back_) &&
-               other.departure.refused_at_ <= asked_to_leave_at_;
-      });
+  return std::ranges::any_of(step.evidence.processes, [&](const auto& running) {
+    const ProcessRecord& other = running.second;
+    return able.contains(other.node) && other.log.last() > LogIndex() &&
+           !known[0].HasKicked(other.node) &&
+           (!other.departure.leaves_ || other.departure.comes_back_) &&
+           other.departure.refused_at_ <= asked_to_leave_at_;
+  });
 }
 
 void CheckGivenUp(const JudgedStep& step) {

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "engine/types/demand.h"
 #include "sim/checkers/checkers.h"
 
@@ -21,10 +20,7 @@ void AddHolderBeliefs(const Evidence& evidence, ClusterId cluster,
       for (const KeyDemand& held : belief.keys) {
         if (held.key != key) continue;
         // The node believes in a grant that is not portable, too.
-        const auto same =
-            absl::c_find_if(beliefs, [own = token](const BeliefSpan& span) {
-              return span.token == own;
-            });
+        const auto same = std::ranges::find(beliefs, token, &BeliefSpan::token);
         if (same != beliefs.end()) {
           same->until = std::max(same->until, belief.until);
           continue;

@@ -56,8 +56,7 @@ std::vector<Configuration> FindKnownVoters(const Evidence& evidence,
   const std::vector<Configuration> binding =
       FindBindingVoters(evidence, cluster);
   std::erase_if(known, [&](const Configuration& configuration) {
-    return std::find(binding.begin(), binding.end(), configuration) ==
-           binding.end();
+    return !std::ranges::contains(binding, configuration);
   });
   return known;
 }

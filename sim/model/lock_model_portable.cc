@@ -59,8 +59,8 @@ bool LockModel::NamesAnotherOwner(const Acquire& retry) const {
   };
   const auto& [holders, queue] =
       std::tie(lock->second.holders, lock->second.queue);
-  return std::any_of(queue.begin(), queue.end(), differs) ||
-         std::any_of(holders.begin(), holders.end(), [&](const auto& grant) {
+  return std::ranges::any_of(queue, differs) ||
+         std::ranges::any_of(holders, [&](const auto& grant) {
            return differs(grant.second.claim);
          });
 }
@@ -69,9 +69,8 @@ bool LockModel::ReplaceWaiter(const Acquire& retry, const Claim& claim) {
   const auto lock = locks_.find(retry.key);
   if (lock == locks_.end()) return false;
   const auto& queue = lock->second.queue;
-  const auto found = std::find_if(
-      queue.begin(), queue.end(),
-      [&retry](const Claim& other) { return other.IsRetriedBy(retry); });
+  const auto found = std::ranges::find_if(
+      queue, [&retry](const Claim& other) { return other.IsRetriedBy(retry); });
   if (found == queue.end()) return false;
   const Claim earlier = FindWaiter(found->session, found->acquire);
   ++effects_.replaced;

@@ -103,8 +103,7 @@ void Departures::LeaveTogether(const std::vector<HostId>& leavers,
   const auto runs = [this](HostId host) {
     return world_.node(host) != nullptr;
   };
-  while (world_.now() < deadline &&
-         std::any_of(leavers.begin(), leavers.end(), runs)) {
+  while (world_.now() < deadline && std::ranges::any_of(leavers, runs)) {
     simulation_.RunUntil(
         std::min(deadline, world_.now() + absl::Milliseconds(20)));
     if (simulation_.has_failed()) return;

@@ -47,11 +47,9 @@ class PermanentLoss : public Workload {
     }
     const std::vector<Configuration> binding =
         judge.FindBindingVoters(world.node(victim_)->identity().cluster);
-    return std::all_of(
-        binding.begin(), binding.end(), [&](const Configuration& voters) {
-          return HasQuorum(voters,
-                           [&](NodeId id) { return others.contains(id); });
-        });
+    return std::ranges::all_of(binding, [&](const Configuration& voters) {
+      return HasQuorum(voters, [&](NodeId id) { return others.contains(id); });
+    });
   }
 
   HostId victim_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -41,7 +42,7 @@ NemesisOptions DrawNemesis(const Plan& plan, ChoiceSource* choices) {
     weight = chance.Happens(Rate::Percent(40)) ? 0 : 1 + chance.Below(10);
   }
   const auto leave_out = [&options](Fault fault) {
-    options.weights[static_cast<size_t>(fault)] = 0;
+    options.weights[std::to_underlying(fault)] = 0;
   };
   if (!SurvivesOneLoss(plan)) {
     leave_out(Fault::kWipe);

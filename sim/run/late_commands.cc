@@ -9,7 +9,6 @@
 #include <variant>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/time/time.h"
 #include "engine/base/random.h"
 #include "engine/locks/lock_table.h"
@@ -173,7 +172,7 @@ void LateCommands::Tick(World& world) {
   if (node == nullptr || !random.Chance(1, 2)) return;
   const Judge& judge = simulation_.judge();
   const ClusterId cluster = node->identity().cluster;
-  if (!absl::c_linear_search(judge.clusters(), cluster)) return;
+  if (!std::ranges::contains(judge.clusters(), cluster)) return;
   CommandPool pool(node->consensus(), judge.table(cluster), &random);
   if (pool.empty()) return;
   if (const Complaint complaint =

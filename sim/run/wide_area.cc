@@ -34,7 +34,7 @@ std::string WideAreaTrial::Options::Describe() const {
   constexpr std::array kNames = {"distance",    "slow disks", "lossy links",
                                  "zone loss",   "cut link",   "far leader",
                                  "slow leader", "leader zone"};
-  return absl::StrCat("in the trial \"", kNames.at(static_cast<size_t>(kind)),
+  return absl::StrCat("in the trial \"", kNames.at(std::to_underlying(kind)),
                       "\" of ", absl::FormatDuration(delay),
                       is_variant ? " (variant)" : "");
 }

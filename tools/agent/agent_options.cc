@@ -1,8 +1,8 @@
 #include "tools/agent/agent_options.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -74,7 +74,7 @@ absl::Status RequireSeeds(const AgentOptions& options) {
       options.join.size() == 1 && options.join[0] == options.bind;
   const bool founds = options.founders.empty() ||
                       (options.name.empty() && !options.certificates.empty()) ||
-                      absl::c_linear_search(options.founders, options.name);
+                      std::ranges::contains(options.founders, options.name);
   if (is_own_seed && !founds) {
     return absl::InvalidArgumentError(
         "--founders does not include this agent's --name, and --join lists "

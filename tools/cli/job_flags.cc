@@ -56,7 +56,7 @@ absl::Status ParseJobFlags(const std::vector<std::string>& words,
   AddJobFlags(job, flags);
   NormalizeValues(*app);
   std::vector<std::string> line = {"job"};
-  line.insert(line.end(), words.begin(), words.end());
+  line.append_range(words);
   try {
     ParseArguments(*app, line);
   } catch (const CLI::ParseError& error) {

@@ -1,8 +1,8 @@
 #include "tools/simulation/fault_injector.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "sim/world/chance.h"
 
 namespace cachalot {
@@ -94,7 +94,7 @@ void FaultInjector::OnGranted(HostId host, const std::string& key) {
     armed_->victim = host;
   }
   if (pause_.has_value() && pause_->successor == HostId() &&
-      absl::c_linear_search(pause_->keys, key)) {
+      std::ranges::contains(pause_->keys, key)) {
     pause_->successor = host;
   }
 }

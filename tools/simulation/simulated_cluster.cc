@@ -194,7 +194,7 @@ int64_t SimulatedCluster::CountToleratedFailures() const {
     const AgentStatus status = machine.process->driver().Status();
     const bool are_voters_running =
         absl::c_all_of(status.survival.voters, [&](const auto& voter) {
-          return absl::c_linear_search(running, voter.id);
+          return std::ranges::contains(running, voter.id);
         });
     if (!status.survival.has_majority || !are_voters_running ||
         status.quarantine > absl::ZeroDuration() ||
@@ -262,7 +262,7 @@ void SimulatedCluster::Resume(HostId host) {
 void SimulatedCluster::Partition(const std::vector<HostId>& side) {
   sim::World& world = context_.world();
   for (const HostId other : world.hosts()) {
-    if (absl::c_linear_search(side, other)) continue;
+    if (std::ranges::contains(side, other)) continue;
     for (const HostId host : side) {
       world.network().Cut(sim::HostAddress(host), sim::HostAddress(other));
       world.network().Cut(sim::HostAddress(other), sim::HostAddress(host));

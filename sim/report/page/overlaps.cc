@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "engine/types/demand.h"
 #include "sim/report/record.h"
 
@@ -26,8 +25,8 @@ bool CanClash(const BeliefRecord& belief) {
 // One grant, or two of a caller that kept one while it asked for the other.
 bool AreOfOneCaller(const BeliefRecord& a, const BeliefRecord& b) {
   return a.cluster == b.cluster &&
-         (a.token == b.token || absl::c_linear_search(a.holding, b.token) ||
-          absl::c_linear_search(b.holding, a.token));
+         (a.token == b.token || std::ranges::contains(a.holding, b.token) ||
+          std::ranges::contains(b.holding, a.token));
 }
 
 // The groups of `others` beside which there is no room for `belief`.

@@ -1,5 +1,6 @@
 #include "engine/birth/decision.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <fstream>
@@ -71,7 +72,7 @@ bool RowMatches(const DecisionRow& row, const Situation& situation) {
   const std::array<std::string, 4> words = InWords(situation);
   for (size_t i = 0; i < words.size(); ++i) {
     const std::vector<std::string> listed = absl::StrSplit(row.at(i), ", ");
-    if (row[i] != "any" && !absl::c_linear_search(listed, words.at(i)))
+    if (row[i] != "any" && !std::ranges::contains(listed, words.at(i)))
       return false;
   }
   return true;

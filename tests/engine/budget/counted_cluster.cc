@@ -40,8 +40,7 @@ CountedCluster::CountedCluster() {
            consensus.configuration_settled() &&
            consensus.configuration().voters.size() == kMembers;
   };
-  for (int i = 0; !std::all_of(members_.begin(), members_.end(), is_ready);
-       ++i) {
+  for (int i = 0; !std::ranges::all_of(members_, is_ready); ++i) {
     CHECK(i < kTurnsMax) << "the members do not become voters";
     now_ = {now_.slow + absl::Milliseconds(1),
             now_.fast + absl::Milliseconds(1)};

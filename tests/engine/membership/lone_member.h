@@ -1,6 +1,7 @@
 #ifndef TESTS_ENGINE_MEMBERSHIP_LONE_MEMBER_H_
 #define TESTS_ENGINE_MEMBERSHIP_LONE_MEMBER_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -8,7 +9,6 @@
 #include <variant>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -155,7 +155,7 @@ class LoneMemberTest : public testing::Test, protected Observer {
   }
 
   bool WasNoted(absl::string_view note) const {
-    return absl::c_linear_search(notes_, note);
+    return std::ranges::contains(notes_, note);
   }
 
   template <typename Kind>

@@ -1,9 +1,9 @@
 #include "tools/agent/http/field_reader.h"
 
+#include <algorithm>
 #include <cmath>
 #include <limits>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -172,7 +172,7 @@ absl::Status FieldReader::Finish() const {
   // First, because a misspelled field also looks like a missing one.
   const std::vector<std::string> known = names();
   for (const Field& field : object_) {
-    if (!absl::c_linear_search(known, field.name)) {
+    if (!std::ranges::contains(known, field.name)) {
       return absl::InvalidArgumentError(
           DescribeUnknown(absl::StrCat(field.name)));
     }

@@ -158,9 +158,8 @@ void WriteStatus(JsonWriter& body, const AgentStatus& status) {
 std::vector<MemberInfo> MembersToShow(std::vector<MemberInfo> members,
                                       bool all) {
   if (!all) std::erase_if(members, [](const auto& m) { return !Counts(m); });
-  std::sort(members.begin(), members.end(), [](const auto& a, const auto& b) {
-    return std::tie(a.name, a.id) < std::tie(b.name, b.id);
-  });
+  std::ranges::sort(members, {},
+                    [](const auto& m) { return std::tie(m.name, m.id); });
   return members;
 }
 

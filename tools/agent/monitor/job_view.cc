@@ -63,7 +63,7 @@ JobView JobView::Of(std::string name, const LockInfo& lock, JobStatus status,
 const char* JobView::StateName() const {
   static constexpr std::array kNames = {"waiting", "running", "no-runner",
                                         "unreported", "retired"};
-  return kNames.at(static_cast<size_t>(state));
+  return kNames.at(std::to_underlying(state));
 }
 
 }  // namespace cachalot::tools

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <ranges>
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -39,8 +40,9 @@ class AgeMetric {
 LongestWaits LongestWaits::From(const Answer& answer) {
   if (answer.locks.size() != answer.waiters.size()) return {};
   LongestWaits waits = {.more = answer.more};
-  for (size_t i = 0; i < answer.locks.size(); ++i)
-    waits.locks.push_back({answer.locks[i], answer.waiters[i]});
+  for (const auto& [lock, waiter] :
+       std::views::zip(answer.locks, answer.waiters))
+    waits.locks.push_back({lock, waiter});
   return waits;
 }
 

@@ -2,6 +2,8 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -26,7 +28,7 @@ constexpr absl::string_view kPublicSettings[] = {"CONTENT_TRANSFER_ENCODING",
 
 bool MayBeSecret(const Crontab::Variable& variable) {
   return !variable.value.empty() && !variable.name.starts_with("LC_") &&
-         !absl::c_linear_search(kPublicSettings, variable.name);
+         !std::ranges::contains(kPublicSettings, variable.name);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <string>
@@ -44,7 +45,7 @@ bool MayBeginWithUser(const Crontab::Job& job) {
   absl::string_view rest = job.command;
   const absl::string_view first = TakeWord(rest);
   return first.find_first_of("/=;([") == first.npos && first != "." &&
-         first != "{" && !absl::c_linear_search(kShellWords, first) &&
+         first != "{" && !std::ranges::contains(kShellWords, first) &&
          !rest.empty() && !absl::StrContains("-<>|&;", rest[0]);
 }
 
@@ -61,7 +62,7 @@ bool LeavesBackgroundWork(absl::string_view command) {
       quote = command[i];
     } else if (pair == " #" || pair == "\t#") {
       break;
-    } else if (absl::c_linear_search(kOtherAmpersands, pair)) {
+    } else if (std::ranges::contains(kOtherAmpersands, pair)) {
       i += pair.size() - 1;
     } else if (command[i] == '&' &&
                !absl::StrContains(command.substr(i), " wait")) {
@@ -221,7 +222,7 @@ class CrontabReview {
   void CheckProgram(const Crontab::Job& job) {
     absl::string_view rest = job.command;
     const std::string first(TakeWord(rest));
-    if (!IsUserName(first) || absl::c_linear_search(kShellWords, first)) return;
+    if (!IsUserName(first) || std::ranges::contains(kShellWords, first)) return;
     const bool is_program =
         !FindProgram(first, job.variables.Get("PATH", path_)).empty();
     const bool is_user = format_ != CrontabFormat::kSystem && !rest.empty() &&

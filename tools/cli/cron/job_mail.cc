@@ -123,7 +123,7 @@ int JobMail::BecomeMailer(const std::string& mailer, int report) const {
   std::vector<std::string> words = {mailer, "-i"};
   if (IsExim(mailer)) words.emplace_back("-oep");
   if (!from.empty()) words.insert(words.end(), {"-f", from.front()});
-  words.insert(words.end(), to.begin(), to.end());
+  words.append_range(to);
   const std::string message =
       ComposeMail(job_,
                   {.user = Environment("LOGNAME"),

@@ -1,5 +1,6 @@
 #include "tools/cli/cron/job_set.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <iterator>
 #include <set>
@@ -45,8 +46,7 @@ std::string FindProblem(const Crontab::Job& job, const JobFlags& flags) {
 void DescribeProblems(const std::string& path,
                       std::vector<Crontab::Problem> problems, size_t shown_max,
                       std::vector<std::string>& lines) {
-  absl::c_stable_sort(
-      problems, [](const auto& a, const auto& b) { return a.line < b.line; });
+  std::ranges::stable_sort(problems, {}, &Crontab::Problem::line);
   for (size_t i = 0; i < problems.size(); ++i) {
     if (i == shown_max)
       return lines.push_back(

@@ -1,5 +1,6 @@
 #include "tools/cli/cron/migration.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
@@ -92,10 +93,10 @@ std::string DescribeStep(absl::string_view step) {
       continue;
     }
     const std::string slug = SlugOfWord(word);
-    if (parts.empty() && absl::c_linear_search(kPreparations, slug)) break;
+    if (parts.empty() && std::ranges::contains(kPreparations, slug)) break;
     const std::string unversioned =
         slug.substr(0, slug.find_first_of("0123456789"));
-    if (unversioned.empty() || absl::c_linear_search(kWrappers, unversioned))
+    if (unversioned.empty() || std::ranges::contains(kWrappers, unversioned))
       continue;
     parts.push_back(slug);
     if (parts.size() == kStemWordsMax) break;

@@ -86,7 +86,7 @@ void PrepareJob(HolderSession& session, const std::string& key,
   if (client != nullptr) Inherit(client->fd());
   Inherit(session.lifeline());
   // A variable cannot hold a zero byte.
-  const bool has_zero = key.find('\0') != std::string::npos;
+  const bool has_zero = key.contains('\0');
   setenv("CACHALOT_KEY", (has_zero ? Escape(key) : key).c_str(), 1);
   setenv("CACHALOT_TOKEN", token.ToString().c_str(), 1);
   setenv(kJobSecretVariable, absl::StrCat(secret).c_str(), 1);
@@ -122,7 +122,7 @@ void CloseInherited() {
 
 void CloseAllBut(std::vector<int> kept) {
   kept.push_back(INT_MAX);
-  std::sort(kept.begin(), kept.end());
+  std::ranges::sort(kept);
   int first = STDERR_FILENO + 1;
   for (const int next : kept) {
     // The call needs Linux 5.9.

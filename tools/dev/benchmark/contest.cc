@@ -1,6 +1,7 @@
 #include "tools/dev/benchmark/contest.h"
 
 #include <cstddef>
+#include <ranges>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -49,8 +50,8 @@ std::vector<double> ValuesOf(const Metric& metric,
 // A divisor of zero counts as one, because JSON has no infinity.
 std::vector<double> RatiosOf(std::vector<double> ours,
                              const std::vector<double>& theirs) {
-  for (size_t i = 0; i < ours.size(); ++i) {
-    if (theirs[i] > 0) ours[i] /= theirs[i];
+  for (auto [our, their] : std::views::zip(ours, theirs)) {
+    if (their > 0) our /= their;
   }
   return ours;
 }

@@ -96,8 +96,8 @@ absl::StatusOr<ChildProcess> LoadProgram::Start(
     const std::vector<std::string>& arguments, const std::string& input) const {
   std::vector<std::string> command = {"/bin/sh", "-c", R"(exec "$@" <"$0")",
                                       input};
-  command.insert(command.end(), command_.begin(), command_.end());
-  command.insert(command.end(), arguments.begin(), arguments.end());
+  command.append_range(command_);
+  command.append_range(arguments);
   return ChildProcess::Start(std::move(command));
 }
 

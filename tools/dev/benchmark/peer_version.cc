@@ -27,7 +27,7 @@ bool IsVersion(absl::string_view word) {
 absl::StatusOr<std::string> AskVersion(
     const std::vector<std::string>& command) {
   std::vector<std::string> arguments = {"/usr/bin/env"};
-  arguments.insert(arguments.end(), command.begin(), command.end());
+  arguments.append_range(command);
   const absl::StatusOr<CommandResult> result =
       RunCommand(std::move(arguments), absl::Now() + absl::Minutes(1));
   if (!result.ok()) return result.status();

@@ -249,7 +249,7 @@ absl::StatusOr<ChildProcess> StartRedis(int port,
       "--bind",       "127.0.0.1",
       "--port",       absl::StrCat(port),
       "--save",       ""};
-  command.insert(command.end(), flags.begin(), flags.end());
+  command.append_range(flags);
   absl::StatusOr<ChildProcess> server = ChildProcess::Start(std::move(command));
   if (!server.ok()) return server;
   const absl::Time deadline = absl::Now() + kServerPatience;

@@ -1,5 +1,6 @@
 // openapi.yaml and the manual's examples agree with the codec.
 
+#include <algorithm>
 #include <fstream>
 #include <iterator>
 #include <regex>
@@ -7,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
@@ -168,7 +168,7 @@ class OpenApiTest : public testing::Test {
     const Json& schema = Resolve(node);
     ASSERT_TRUE(HasType(value, ReadText(schema, "type"))) << where;
     if (schema.contains("enum")) {
-      EXPECT_TRUE(absl::c_linear_search(schema.at("enum"), value))
+      EXPECT_TRUE(std::ranges::contains(schema.at("enum"), value))
           << where << " is " << value;
     }
     if (value.is_array()) {
