@@ -2,15 +2,15 @@ load("//tests:stages.bzl", "SECOND_STAGE")
 load("//tools/build:room.bzl", "room")
 load("//tools/build:room_tests.bzl", "room_tests")
 
-FIXTURES = glob(["*.*.*/*"])
+FIXTURES = glob([
+    "*.*.*/*",
+    "stored/*",
+])
 
 room_tests(
     data = FIXTURES,
     deps = [
         "//engine/wire",
-        "//io:coordinator",
-        "//io:election",
-        "//io:status_codes",
         "//io/local",
         "//io/telemetry",
     ],
@@ -31,7 +31,7 @@ room_tests(
     ("interface_test", "Interface", ["//tools/go", "//tools/install", "//tools/node"], []),
     ("java_interface_test", "JavaInterface", ["//tools/java"], SECOND_STAGE),
     ("sources_test", "Sources", ["//:WORKSPACE"], ["external"]),
-    ("stored_data_test", "StoredData", ["//tools:cachalot"], []),
+    ("stored_data_test", "StoredData", ["//tools:cachalot", "//tools/python"], []),
 ]]
 
 room(
@@ -51,15 +51,6 @@ cc_binary(
 
 # For the tests in Python that start agents.
 exports_files(
-    [
-        "releases.py",
-        "survey.py",
-    ],
+    ["survey.py"],
     visibility = ["//tests:__subpackages__"],
-)
-
-filegroup(
-    name = "commits",
-    srcs = glob(["*.*.*/commit.txt"]),
-    visibility = ["//tests/released/former:__pkg__"],
 )

@@ -1,5 +1,5 @@
-// What the members and clients of each release send and log is still
-// understood.
+// What the members and clients of the latest release send and log, and the log
+// entries of every release, are still understood.
 
 #include <filesystem>
 #include <fstream>
@@ -21,7 +21,7 @@
 namespace cachalot {
 namespace {
 
-// The lines of a fixture, of all releases, each split at its first space.
+// The lines of a fixture, in any folder, each split at its first space.
 std::vector<std::pair<std::string, std::string>> Lines(const char* fixture) {
   std::vector<std::pair<std::string, std::string>> lines;
   for (const auto& release :
@@ -44,7 +44,9 @@ void ExpectWhole(const std::string& hex, const absl::StatusOr<Value>& decoded,
 }
 
 TEST(ReleasedFramesTest, MessagesAndEntriesDecodeWhole) {
-  for (const auto& [kind, hex] : Lines("wire_frames.txt")) {
+  auto frames = Lines("wire_frames.txt");
+  frames.append_range(Lines("log_entries.txt"));
+  for (const auto& [kind, hex] : frames) {
     const std::string bytes = FromHex(hex);
     if (kind == "commands") {
       ExpectWhole(hex, DecodeCommands(bytes), EncodeCommands);

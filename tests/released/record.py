@@ -4,30 +4,20 @@ usage: python3 -m tests.released.record PREFIX SOURCE_TREE FOLDER
 """
 
 import contextlib
-import json
 import pathlib
 import re
 import shutil
 import socket
 import socketserver
 import sys
-import tarfile
 import tempfile
 import threading
 
-from tests.released import client_survey, java_survey, releases, survey
-
-# Ahead of the clock until 2065. An agent adds the stored lead to its clock, so a much higher token
-# would reach the limit of tokens sooner than that.
-RAISED_TOKEN = 3 * 10**18
+from tests.released import client_survey, java_survey, record_stored, survey
 
 
 def write_lines(path, lines):
     path.write_text("".join(line + "\n" for line in sorted(lines)))
-
-
-def write_additions(path, lines):
-    write_lines(path, releases.additions(lines, path.name, path.parent))
 
 
 def record_names(tree, facts, target):
@@ -89,51 +79,17 @@ def record_local_frames(program, folder, target):
     write_lines(target / "local_frames.txt", frames.values())
 
 
-def record_stored_data(program, folder, archive_path, raise_tokens=False):
-    """A data directory and a state directory of agents that were killed, and a backup."""
-    stored = folder / "stored"
-    stored.mkdir()
-    expected = {}
-    for kind in ["data", "state"]:
-        flags = [f"--{kind}-dir", stored / kind, "--session-ttl", "1s"]
-        with survey.Agent(program, folder, kind, *flags) as agent:
-            agent.await_grants()
-            if raise_tokens:
-                agent.run("raise-tokens", str(RAISED_TOKEN)).check_returncode()
-            token = agent.ask("try", "kept", "--ttl", "1h", "--owner", "job")["token"]
-            agent.ask("value", "kept", "--token", token, "--set", "stored text", "--stay")
-            agent.ask("try", "shared", "--ttl", "1h", "--mode", "shared", "--also", "other")
-            last = agent.ask("try", "permits", "--ttl", "1h", "--permits", "3")["token"]
-            if raise_tokens:
-                survey.await_true(
-                    "a state file with the tokens' lead",
-                    lambda: survey.file_format(stored / kind / "memory") >= 5,
-                )
-            expected[kind] = {"cluster": agent.ask("status")["cluster"], "last_token": last}
-            if kind == "data":
-                agent.run("snapshot", "save", stored / "backup").check_returncode()
-    dump = survey.output_of(program, "journal", "dump", stored / "data", "--json")
-    expected["journal"] = [json.loads(line) for line in dump.splitlines()]
-    said = survey.output_of(program, "snapshot", "restore", stored / "backup", folder / "new")
-    expected["restored_above"] = said.split()[-1]
-    (stored / "expected.json").write_text(json.dumps(expected, indent=1))
-    with tarfile.open(archive_path, "w:xz") as archive:
-        archive.add(stored, ".")
-
-
 def main(prefix, tree, target):
-    program = prefix / "bin/cachalot"
     target.mkdir(exist_ok=True)
-    folders = [pathlib.Path(tempfile.mkdtemp()) for _ in range(5)]
+    folders = [pathlib.Path(tempfile.mkdtemp()) for _ in range(3)]
     facts = survey.facts(prefix, folders[0]) | client_survey.facts(prefix, tree, folders[0])
-    write_additions(target / "interface.txt", facts)
-    write_additions(target / "java_interface.txt", java_survey.facts(tree, folders[4]))
+    write_lines(target / "interface.txt", facts)
+    write_lines(target / "java_interface.txt", java_survey.facts(tree, folders[1]))
     (target / "commit.txt").write_text(survey.output_of("git", "-C", tree, "rev-parse", "HEAD"))
     record_names(tree, facts, target)
     record_schemas(tree, target)
-    record_local_frames(program, folders[1], target)
-    record_stored_data(program, folders[2], target / "stored.tar.xz")
-    record_stored_data(program, folders[3], target / "stored_raised.tar.xz", raise_tokens=True)
+    record_local_frames(prefix / "bin/cachalot", folders[2], target)
+    record_stored.record(prefix, target.parent / "stored", target.name)
     for folder in folders:
         shutil.rmtree(folder)
 

@@ -12,6 +12,7 @@ import re
 import signal
 import socket
 import subprocess
+import tarfile
 import time
 import urllib.error
 import urllib.request
@@ -42,6 +43,14 @@ def await_true(what, condition):
 def file_format(path):
     """The format number of a state file, a backup or a journal."""
     return int.from_bytes(path.read_bytes()[16:20], "little")
+
+
+def unpack(path, folder):
+    """Extracts an archive of stored data, whose files then belong to this user."""
+    with tarfile.open(path) as archive:
+        for member in archive.getmembers():
+            archive.extract(member, folder, set_attrs=False)
+            (folder / member.name).chmod(member.mode)
 
 
 def free_address():
@@ -310,9 +319,7 @@ def session_facts(program, folder, agent_type=Agent):
 
 def program_sources(tree):
     """The text of the `cachalot` program, without benchmarks or examples."""
-    # The last four are the folders of releases up to 0.12.0.
-    names = "agent", "cli", "http", "json", "monitor", "replay"
-    folders = [pathlib.Path(tree, "tools", name) for name in names]
+    folders = [pathlib.Path(tree, "tools", name) for name in ("agent", "cli")]
     return "".join(file.read_text() for folder in folders for file in folder.rglob("*.cc"))
 
 
