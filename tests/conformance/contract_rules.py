@@ -365,21 +365,3 @@ def three_connections_serve_many_locks_and_waits(world):
     for waiter in waiters:
         waiter.result()
     expect(relay.most_open <= 3, f"it had {relay.most_open} connections")
-
-
-@rule("upgrade", "plain-http")
-def an_agent_without_the_stream_serves_the_client(world):
-    relay = world.relay()
-    relay.renames = {b"/v1/stream": b"/v1/absent"}
-    client = world.client(relay.address)
-    lock = client.hold(world.key, 2 * SHORT_MS)
-    waiter = client.request(world.key)
-    world.hub.await_waiters(world.key, 1)
-    client.ask("write", lock=lock["id"], value="v")
-    world.hub.post("revoke", key=world.key, reason="conformance")
-    client.ask("await_stop", lock=lock["id"])
-    client.send("release", lock=lock["id"]).result("ok", "not-held")
-    expect(waiter.result()["value"] == "v", "the waiter has another value")
-    requests = b"".join(pair.requests for pair in relay.pairs)
-    for word in (b"secret", b"/v1/hello", b"/v1/renew-many", b"/v1/notices"):
-        expect(word not in requests, f"an agent of 0.9.1 does not know {word}")

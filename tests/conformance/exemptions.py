@@ -37,7 +37,6 @@ EXEMPTIONS = [Exemption(*each) for each in [
     ("lifeline", {COMMANDS, NODE, JAVA}, MANUAL, "a local client's death frees its locks at once"),
     ("work", {GO}, MANUAL, "In Go, only `Lead` starts such work."),
     ("adopted-work", {NODE}, MANUAL, "In Node.js, an adopted lock is always a plain handle."),
-    ("plain-http", {CPP, COMMANDS, NODE, JAVA}, MANUAL, "plain HTTP with"),
     ("server-name", {CPP, COMMANDS}, CONTRACT, "The C++ client and the commands send none"),
     ("shared-lease", {COMMANDS}, CONTRACT, "A client need not use this"),
 

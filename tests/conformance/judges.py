@@ -282,14 +282,12 @@ class Requests(Judge):
         self._numbers = {}
 
     def on_request(self, request):
-        body, route, peer = request.body, request.route, request.link.peer
+        body, route = request.body, request.route
         if route == "hello":
             return
         self._first_caller = self._first_caller or request.link.hello["caller"]
         lock = self.world.acquires.get(body.get("key"))
-        if peer["old"]:
-            expect("secret" not in body and route != "notices", lambda: f"0.9.1 refuses {request}")
-        elif route not in _SIGNED:
+        if route not in _SIGNED:
             expect("secret" not in body, lambda: f"the schema has no secret: {request}")
         elif route == "acquire" or route == "notices":
             self._secret = self._secret or body.get("secret")
@@ -297,8 +295,7 @@ class Requests(Judge):
                 self._secret and body.get("secret") == self._secret, lambda: f"rule 1.7: {request}"
             )
             caller = body.get("first_caller") or request.link.hello["caller"]
-            is_mixed = any(agent.peer["old"] for agent in self.world.agents)
-            expect(caller == self._first_caller or is_mixed, lambda: f"rule 3.5: {request}")
+            expect(caller == self._first_caller, lambda: f"rule 3.5: {request}")
         if route == "renew-many":
             size = sum(len(each["key"].encode()) for each in body["locks"])
             fits = size <= 16384 or "key-limit" not in self.world.features
@@ -331,13 +328,11 @@ class Requests(Judge):
         expect(error_ms < (3_600_000 if wait_ms is None else 2), f"rule 2.1: the wait of {request}")
         if len(lock.copies) > 1 and (former := lock.copies[-2]).body["idempotency_key"] != name:
             is_over = former.status == 200 or former.status == 409
-            is_over |= request.link.peer["old"] and "secret" in former.body
             expect(is_over, f"rule 2.1: a retry has a new idempotency key: {request}")
 
     def _check_write(self, request):
         value, number = request.body["value"], request.body.get("number")
-        has_secret = bool(request.body.get("secret"))
-        if not self.world.table.orders_writes or not has_secret:
+        if not self.world.table.orders_writes:
             return expect(not number, f"rule 2.3: the cluster does not order {request}")
         order = [call.event["value"] for call in self.world.calls if call.op == "write"]
         expect(number and self._numbers.setdefault(value, number) == number, f"rule 2.3: {request}")
@@ -481,12 +476,6 @@ class Connections(Judge):
     def on_step(self):
         world = self.world
         counts = collections.Counter(link.agent for link in world.links.values())
-        # An old agent frees the locks of a local connection that is closed.
-        counts -= collections.Counter(
-            link.agent
-            for link in world.links.values()
-            if link.hello and link.peer["old"] and link.peer["local"]
-        )
         expect(max(counts.values(), default=0) <= 3, lambda: f"rule 3.6: its links are {counts}")
         if "idle" in world.features:
             is_true = world.output["idle"] == (world.wake is None)
@@ -505,7 +494,7 @@ class Connections(Judge):
             expect(world.now - self._greeted_at < 1100, "rule 3.2: it does not repeat its hello")
             link = next(iter(world.links.values()))
             listens = any(each.route == "notices" for each in link.open.values())
-            expect(listens or link.peer["old"], "rule 5.3: no request for notices is open")
+            expect(listens, "rule 5.3: no request for notices is open")
 
 
 class Sharing(Judge):

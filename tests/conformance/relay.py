@@ -59,7 +59,6 @@ class Relay:
         self.refusals = self.most_open = 0
         # Before a new connection carries anything.
         self.delay_s = 0
-        self.renames = {}
         self._trap = None
         self._sprung = []
         _start(self._accept)
@@ -132,8 +131,6 @@ class Relay:
             _shut(pair.agent)
 
     def _take_request(self, pair, data):
-        for name, other in self.renames.items():
-            data = data.replace(name, other)
         pair.requests += data
         is_trapped = self._trap is not None and any(each in data for each in self._trap[0])
         if is_trapped:

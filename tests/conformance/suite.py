@@ -24,7 +24,6 @@ from tests.conformance import (
     recipe_rules,
     scale_rules,
     ticket_failure_rules,
-    upgrade_rules,
     validity_rules,
 )
 from tests.conformance.agents import Agent, Site, World
@@ -45,7 +44,6 @@ __all__ = [
     "recipe_rules",
     "scale_rules",
     "ticket_failure_rules",
-    "upgrade_rules",
     "validity_rules",
 ]
 

@@ -18,7 +18,7 @@ class VirtualAgent:
         self.hello = {"name": f"n{number}", "id": f"{number + 1:032x}", "caller": "cert:app"}
         self.hello |= {"cluster": "1" * 32, "cluster_name": "one"}
         # What the client learns from the connection.
-        self.peer = {"local": False, "old": False, "addresses": 1}
+        self.peer = {"local": False, "addresses": 1}
         self._notices, self._listener, self._polls = [], None, {}
         # The requests that wait for its cluster.
         self._held = {}

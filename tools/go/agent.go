@@ -97,10 +97,10 @@ func parseAgents(list string) ([]*agent, *Error) {
 
 func (a *agent) isLocal() bool { return a.host == "" }
 
-// connect returns a connection that is closed when ctx ends: to address, or else
-// to the agent's next one. It also returns the remote address that it has dialed.
+// connect returns a connection that is closed when ctx ends, to the agent's
+// next address. It also returns the remote address that it has dialed.
 // An *Error says that a retry there will not help.
-func (a *agent) connect(ctx context.Context, address string) (*connection, string, error) {
+func (a *agent) connect(ctx context.Context) (*connection, string, error) {
 	dialing, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	if a.isLocal() {
@@ -115,13 +115,13 @@ func (a *agent) connect(ctx context.Context, address string) (*connection, strin
 		a.mutex.Lock()
 		defer a.mutex.Unlock()
 		a.sockets = []string{path} // the agents at the other paths may belong to other clusters
-		return newConnection(ctx, socket, path, 1), "", nil
+		return newConnection(ctx, socket, 1), "", nil
 	}
 	loaded, err := a.credentials.load()
-	count := 1
-	if err == nil && address == "" {
-		address, count, err = a.nextAddress(dialing)
+	if err != nil {
+		return nil, "", err
 	}
+	address, count, err := a.nextAddress(dialing)
 	if err != nil {
 		return nil, "", err
 	}
@@ -129,7 +129,7 @@ func (a *agent) connect(ctx context.Context, address string) (*connection, strin
 	if err != nil {
 		return nil, address, err
 	}
-	return newConnection(ctx, socket, address, count), address, nil
+	return newConnection(ctx, socket, count), address, nil
 }
 
 // nextAddress uses known addresses at once, so that a slow name server costs no lock.

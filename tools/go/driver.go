@@ -107,7 +107,7 @@ func (d *driver) hasFailed() bool {
 }
 
 // fail ends all calls and locks without the holder. The locks may still be in use, so the
-// lifeline stays open, and so do the connections to an agent of 0.9.1, which would free them at once.
+// lifeline stays open.
 func (d *driver) fail() {
 	close(d.failed)
 	d.danger.enter() // for good, which wakes the releases
@@ -115,9 +115,7 @@ func (d *driver) fail() {
 		d.onFailure()
 	}
 	for _, r := range d.routes {
-		if _, isOld := r.carrier.(*oldAgent); !isOld {
-			r.cancel()
-		}
+		r.cancel()
 	}
 }
 
@@ -242,22 +240,14 @@ func (d *driver) serve(ctx context.Context, link *holder.Link, a *agent) {
 			}
 		})
 	}
-	c, address, err := a.connect(ctx, "")
-	isStream := false
+	c, address, err := a.connect(ctx)
 	if err == nil {
-		isStream, err = c.upgrade(a.openLifeline())
+		err = c.upgrade(a.openLifeline())
 	}
 	if err == nil {
-		peer := holder.Peer{IsLocal: a.isLocal(), IsOld: !isStream, Addresses: c.addresses}
-		if isStream {
-			s := newStream(c)
-			d.do(func() { d.attach(link, s, peer) })
-			err = s.run(deliver)
-		} else {
-			old := newOldAgent(ctx, a, c, deliver)
-			d.do(func() { d.attach(link, old, peer) })
-			err = <-old.failed
-		}
+		s := newStream(c)
+		d.do(func() { d.attach(link, s, holder.Peer{IsLocal: a.isLocal(), Addresses: c.addresses}) })
+		err = s.run(deliver)
 	}
 	problem, distrust := err.Error(), ""
 	var final *Error

@@ -75,7 +75,7 @@ func (l *HeldLock) Key() string { return l.key }
 func (l *HeldLock) Token() Token { return l.token }
 
 // Portable reports whether the lock can outlive its agent. It cannot if it was
-// granted in a cluster with members of 0.9.0, or in a new one's first moments.
+// granted before the cluster had enabled portable locks, as in its first moments.
 func (l *HeldLock) Portable() bool { return l.lease.IsPortable }
 
 // Value returns the value that the first key had when it was granted, or the

@@ -4,10 +4,8 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"os"
@@ -27,47 +25,32 @@ const (
 type connection struct {
 	socket    net.Conn
 	reader    *bufio.Reader
-	address   string
 	addresses int // that the agent's name has
 	ended     <-chan struct{}
-	close     context.CancelFunc
 }
 
-func newConnection(ctx context.Context, socket net.Conn, address string, addresses int) *connection {
-	ctx, cancel := context.WithCancel(ctx)
+func newConnection(ctx context.Context, socket net.Conn, addresses int) *connection {
 	go func() {
 		<-ctx.Done()
 		socket.Close()
 	}()
-	return &connection{socket, bufio.NewReader(socket), address, addresses, ctx.Done(), cancel}
+	return &connection{socket, bufio.NewReader(socket), addresses, ctx.Done()}
 }
 
-func (c *connection) readResponse() (int, []byte, error) {
-	response, err := http.ReadResponse(c.reader, nil)
-	if err != nil {
-		return 0, nil, err
-	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax))
-	return response.StatusCode, body, err
-}
-
-// upgrade returns false if the agent serves only one request at a time on a connection.
-func (c *connection) upgrade(lifeline *os.File) (bool, error) {
+// upgrade turns the connection into a stream.
+func (c *connection) upgrade(lifeline *os.File) error {
 	// If these calls fail, so does the read, which tells why.
 	_ = c.socket.SetDeadline(time.Now().Add(stepTimeout))
 	_ = writeWithLifeline(c.socket, []byte(upgradeRequest), lifeline)
-	status, body, err := c.readResponse()
+	response, err := http.ReadResponse(c.reader, nil)
 	_ = c.socket.SetDeadline(time.Time{})
-	var refusal wire.Reply
 	switch {
 	case isAlert(err):
-		return false, failure(ErrDenied, "it refuses our certificate: %v", err)
-	case err != nil || status == http.StatusSwitchingProtocols:
-		return true, err
-	case (status == http.StatusNotFound || status == http.StatusBadRequest) && json.Unmarshal(body, &refusal) == nil && refusal.Effect != "":
-		return false, nil
+		return failure(ErrDenied, "it refuses our certificate: %v", err)
+	case err != nil || response.StatusCode == http.StatusSwitchingProtocols:
+		return err
 	}
-	return false, fmt.Errorf("it answers %d, and is not a Cachalot agent", status)
+	return fmt.Errorf("it answers %d, and is not a Cachalot agent of 0.13.0 or later", response.StatusCode)
 }
 
 // stream carries requests as lines of JSON. Those that gather during a write

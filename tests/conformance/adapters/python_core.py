@@ -52,8 +52,6 @@ class Core:
         link = self.chooser.active
         if not self.chooser.is_settled or self.holder.calls.open or self.holder.is_closed:
             return None
-        if link.peer.is_old:
-            return None
         copy = Copy(link, next(link.numbers), self.holder.timers.now)
         link.outbox.append({"id": copy.number, "route": route, "body": make_body(link)})
         return copy
@@ -65,9 +63,9 @@ class Core:
 
         return on_done
 
-    def connected(self, link, local=False, old=False, addresses=1):
+    def connected(self, link, local=False, addresses=1):
         if self.links[link] in self.chooser.links:
-            self.chooser.on_connected(self.links[link], Peer(local, old, addresses))
+            self.chooser.on_connected(self.links[link], Peer(local, addresses))
 
     def closed(self, link, text="closed", untrusted=False):
         self.chooser.on_disconnected(self.links[link], text, is_untrusted=untrusted)

@@ -24,9 +24,6 @@ _TIMED_OUT = {"outcome": "timed-out", "text": "timed out waiting for the lock"}
 class _Cancellation(Call):
     is_clean_up = True
 
-    def prepare(self, link: Link) -> Optional[Json]:
-        return None if link.peer.is_old and "secret" in self.body else self.body
-
 
 def to_acquire(
     link: Link, body: Json, terms: Terms, idempotency_key: str, wait: Optional[float]
@@ -150,7 +147,7 @@ class Acquisition:
         if reply.status == 200 and link is not None:
             lease, self._known_lease = self._known_lease, None
             if lease is None or lease.token != reply.body["token"]:
-                lease = Lease(self.claim, self.terms, call.who or {}, reply.body, call.sent_at)
+                lease = Lease(self.claim, self.terms, channel.who, reply.body, call.sent_at)
             self.lease = lease
             lease.on_change = self._on_lease_changed
             channel.pin(lease, link)
@@ -212,14 +209,13 @@ class _Acquire(Call):
 
     def __init__(self, acquisition: Acquisition, on_done: Handler, sent_key: str = "") -> None:
         super().__init__("acquire", acquisition.claim, acquisition.answer_by, on_done)
-        # Chosen with the first copy, since retries must come from the same holder.
-        self.who: Optional[Json] = acquisition.channel.who if sent_key else None
         self._channel = acquisition.channel
         self._after_clean_up = acquisition.after_clean_up
         self._terms = acquisition.terms
         self._wait_end = acquisition.wait_end
+        # Empty until the first copy.
         self._idempotency_key = sent_key
-        self._leases = leases = acquisition.leases
+        leases = acquisition.leases
         self._held = [*filter(None, map(leases.by_token.get, self.body.get("holding", ())))]
         for lease in self._held:
             leases.keep_here(lease, self)
@@ -228,12 +224,10 @@ class _Acquire(Call):
         channel = self._channel
         if any(not lease.is_here and lease.loss is None for lease in self._held):
             return None
-        if self.who is None or (self.who and link.peer.is_old):
-            self.cancel()
-            self.who = {} if link.peer.is_old else channel.who
+        if not self._idempotency_key:
             self._idempotency_key = channel.draw_idempotency_key()
         wait = None if self._wait_end is None else self._wait_end - channel.timers.now
-        return to_acquire(link, self.body | self.who, self._terms, self._idempotency_key, wait)
+        return to_acquire(link, self.body | channel.who, self._terms, self._idempotency_key, wait)
 
     def asks_again(self, reply: Reply) -> bool:
         """A `timed-out` without a holder does not show that the lock is held (rule 2.8)."""
@@ -245,18 +239,9 @@ class _Acquire(Call):
         return True
 
     def cancel(self) -> None:
-        if self.who is None:
+        if not self._idempotency_key:
             return
         identity = {field: self.body[field] for field in _IDENTITY if field in self.body}
-        body = identity | self.who | {"idempotency_key": self._idempotency_key}
+        body = identity | self._channel.who | {"idempotency_key": self._idempotency_key}
         answer_by = self._channel.timers.now + VALIDITY_MAX
         self._channel.calls.begin(_Cancellation("cancel", body, answer_by, self._after_clean_up()))
-
-    def on_late_reply(self, link: Link, reply: Reply) -> None:
-        """An agent of 0.9.1 cannot cancel a grant."""
-        if reply.status != 200 or reply.body["token"] in self._leases.by_token:
-            return
-        lease = Lease(self.body, self._terms, {}, reply.body)
-        # The copy that is awaited gets a portable grant too.
-        if link.peer.is_old and not (lease.is_portable and self in self._channel.calls.open):
-            link.ask("release", lease.name, ignore)

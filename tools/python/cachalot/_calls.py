@@ -84,9 +84,6 @@ class Call:
         """Whether this failure is no answer, so that the next copy needs no pause."""
         return False
 
-    def on_late_reply(self, link: Link, reply: Reply) -> None:
-        """Takes the reply to a copy that is no longer awaited."""
-
 
 class Calls:
     def __init__(self, timers: Timers, chooser: Chooser) -> None:
@@ -189,7 +186,7 @@ class Calls:
 
     def _on_reply(self, call: Call, link: Link, reply: Reply) -> None:
         if call.link is not link:
-            return call.on_late_reply(link, reply)
+            return
         call.link = None
         if reply.status != 200:
             call.is_in_doubt |= call.has_effect and reply.is_unknown

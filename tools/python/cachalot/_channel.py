@@ -52,7 +52,7 @@ class Channel:
         return hashlib.sha256(seed.encode()).hexdigest()[:32]
 
     def draw_idempotency_key(self) -> str:
-        """Safe in any thread. Without a secret it must differ from the keys of other clients."""
+        """Safe in any thread."""
         return f"{self.who['secret'][:16]}-{next(self.numbers)}"
 
     def pin(self, lease: Lease, link: Link) -> None:
@@ -63,12 +63,9 @@ class Channel:
         if not lease.is_portable:
             needs.anchor = link.hello["id"]
             needs.anchored.add(lease.token)
-        if lease.who:
-            needs.secret.add(lease.token)
 
     def unpin(self, lease: Lease) -> None:
         self.chooser.needs.anchored.discard(lease.token)
-        self.chooser.needs.secret.discard(lease.token)
 
 
 class _Release(Call):

@@ -33,8 +33,6 @@ class Peer(NamedTuple):
     """What the driver knows of the other end of a link."""
 
     is_local: bool = False
-    # An agent of 0.9.1, which knows no secrets and sends no notices.
-    is_old: bool = False
     # How many addresses its name has.
     addresses: int = 1
 
@@ -85,8 +83,6 @@ class Needs:
         # The tokens of locks that only the member `anchor` can renew or release.
         self.anchored: set[str] = set()
         self.anchor = ""
-        # The tokens of locks that have a secret.
-        self.secret: set[str] = set()
 
 
 class _ClusterPin:
@@ -135,8 +131,6 @@ class Chooser:
         self._pin = _ClusterPin()
         self._last_member = ""
         self._last_entry: Optional[tuple[int, str]] = None
-        # A local agent of 0.9.1 frees the locks of a connection that is closed.
-        self._retired: set[Link] = set()
         self._problems = [""] * len(names)
         self._untrusted: set[int] = set()
         self._untrusted_addresses: set[tuple[int, str]] = set()
@@ -202,7 +196,6 @@ class Chooser:
         """Greets and dials as necessary. Returns when it must be called again."""
         now, link = self._timers.now, self.active
         if not self.needs.is_busy:
-            self._retired.clear()
             self._dismiss_others()
             return NEVER
         greet_at = NEVER
@@ -265,9 +258,7 @@ class Chooser:
     def _objection(self, link: Link, hello: Json) -> str:
         if link is not self.active:
             if self.needs.anchored and hello["id"] != self.needs.anchor:
-                return "the locks of this client cannot move until all voters are upgraded"
-            if self.needs.secret and link.peer.is_old:
-                return "it cannot take over the locks of a later release; upgrade it"
+                return "a lock of this client is not portable, so only its agent can serve it"
             # An agent has granted a lock before it named its cluster.
             entry = link.agent, hello["name"]
             is_granter = hello["id"] == self._last_member or entry == self._last_entry
@@ -279,8 +270,6 @@ class Chooser:
 
     def _on_hello(self, link: Link, reply: Reply) -> None:
         now, present = self._timers.now, self.active
-        if link in self._retired:
-            return
         is_wanted = self._failing_at() <= now
         link.awaits_hello = False
         if reply.is_transient and link is present:
@@ -308,11 +297,9 @@ class Chooser:
 
     def _activate(self, link: Link) -> None:
         self._pin.note(link.agent, link.hello, is_used=True)
-        former, self.active = self.active, link
+        self.active = link
         self._last_member = link.hello["id"]
         self._last_entry = link.agent, link.hello["name"]
-        if former is not None and former.peer.is_old and former.peer.is_local:
-            self._retired.add(former)
         self._dismiss_others()
         self.was_reached = True
         self._next_agent = (link.agent + 1) % len(self._names)
@@ -325,7 +312,7 @@ class Chooser:
 
     def _dismiss_others(self) -> None:
         if len(self.links) > (self.active is not None):
-            self.links = [each for each in self.links if each in (self.active, *self._retired)]
+            self.links = [each for each in self.links if each is self.active]
 
     def _note_failure(self, link: Link, problem: str, is_untrusted: bool) -> None:
         agent, target, refused = link.agent, link.target, self._untrusted_addresses
@@ -342,7 +329,7 @@ class Chooser:
         now, agent = self._timers.now, self._next_agent
         self._next_agent = (agent + 1) % len(self._names)
         self._dial_at = now + _DIAL_STAGGER
-        links = [each for each in self.links if each.agent == agent and each not in self._retired]
+        links = [each for each in self.links if each.agent == agent]
         if len(links) >= _LINKS_PER_AGENT_MAX:
             oldest = next(each for each in links if each is not self.active)
             if now - oldest.opened_at < _DIAL_PATIENCE * 2**self._abandoned:

@@ -102,8 +102,8 @@ class Connection:
                 return Reply(int(status[1]), body)
         raise ConnectionError(f"the answer is not Cachalot's HTTP: {bytes(self.input[:40])!r}")
 
-    def upgrade(self, lifeline: Optional[int]) -> bool:
-        """Blocks. False: the agent serves only one request at a time on a connection."""
+    def upgrade(self, lifeline: Optional[int]) -> None:
+        """Blocks."""
         if lifeline is None:
             self.write(_UPGRADE)
         else:
@@ -113,9 +113,8 @@ class Connection:
             self.write(_UPGRADE[self.socket.sendmsg([_UPGRADE], [rights], _NO_SIGNAL):])
         while (reply := self.take_response()) is None:
             self.read()
-        if reply.status != 101 and (reply.status not in (400, 404) or "effect" not in reply.body):
+        if reply.status != 101:
             raise ConnectionError(f"it answers {reply.status}: {reply.text}")
-        return reply.status == 101
 
     def _receive(self) -> bytes:
         try:
@@ -128,33 +127,28 @@ class Connection:
 
 
 class Wire(Protocol):
-    """What carries the requests of one link."""
-
-    @property
-    def connections(self) -> list[Connection]:
-        ...
+    """What carries the requests of one link: a stream, or the agent of a test double."""
 
     def send(self, requests: list[Json]) -> None:
         ...
-
-    def on_readable(self, connection: Connection) -> None:
-        """Raises OSError if the link is of no more use."""
 
 
 class Stream:
     """The requests of a turn leave in one write."""
 
     def __init__(self, connection: Connection, deliver: Deliver) -> None:
-        self.connections = [connection]
+        self.connection = connection
         self._deliver = deliver
 
     def send(self, requests: list[Json]) -> None:
         # One call for all, because each call builds an encoder. Only a request begins with "id",
         # and a string cannot contain that text, since its quotes are escaped.
         lines = encode(requests)[1:-1].replace(',{"id":', '\n{"id":')
-        self.connections[0].write(f"{lines}\n".encode())
+        self.connection.write(f"{lines}\n".encode())
 
-    def on_readable(self, connection: Connection) -> None:
+    def on_readable(self) -> None:
+        """Raises OSError if the link is of no more use."""
+        connection = self.connection
         connection.read()
         end = connection.input.rfind(b"\n")
         if end < 0:

@@ -28,7 +28,6 @@ from cachalot._future import CancelEvent, Future, is_plain_event
 from cachalot._holder import Holder
 from cachalot._lease import Lease
 from cachalot._library import logger
-from cachalot._old_agent import OldAgent
 from cachalot._outage import Outages
 from cachalot._signal import Signal
 from cachalot._transport import Agent, Dial
@@ -204,14 +203,16 @@ class Driver:
             logged.wait(_losses.LOG_PATIENCE)
 
     def close_descriptors(self) -> None:
-        for wire in list(self._wires.values()):
-            for connection in wire.connections if wire else ():
-                connection.socket.close()
+        for stream in self._streams():
+            stream.connection.socket.close()
         self._wires.clear()
         self._bell.close()
         self._button.close()
         while self._lifeline:
             os.close(self._lifeline.pop())
+
+    def _streams(self) -> list[Stream]:
+        return [wire for wire in list(self._wires.values()) if isinstance(wire, Stream)]
 
     def _begin_wait(self, future: Future, cancel: Optional[CancelEvent]) -> Optional[Reply]:
         # First, so that the thread wakes it if it ends after the next line.
@@ -269,11 +270,9 @@ class Driver:
             if (lost := reference()) is not None:
                 lost.is_set()
         self._finish(FAILED)
-        # This ends the waits. The locks may still be in use, so the lifeline stays open, and so
-        # do the connections to an agent of 0.9.1, which would free them at once.
-        for wire in self._wires.values():
-            if isinstance(wire, Stream):
-                wire.connections[0].shut_down()
+        # This ends the waits. The locks may still be in use, so the lifeline stays open.
+        for stream in self._streams():
+            stream.connection.shut_down()
         keys = _losses.name_all(map(_losses.key_of, self.holder.leases.granted())) or "none"
         logger.error(
             "the client's thread has failed, so its locks are lost: %s", keys, exc_info=error
@@ -304,18 +303,17 @@ class Driver:
             # Nothing else wakes the thread, so a fork without Python's hooks finds it at rest.
             self._sleep(None, {})
             deadline = 0
-        connections = {
-            connection.socket.fileno(): (link, wire, connection)
-            for link, wire in self._wires.items()
-            if wire is not None
-            for connection in wire.connections
+        streams = {
+            stream.connection.socket.fileno(): (link, stream)
+            for link, stream in self._wires.items()
+            if isinstance(stream, Stream)
         }
         seconds = min(max(deadline - self.clock.read(), 0), _SLEEP_MAX)
-        ready = self._sleep(seconds, connections)
+        ready = self._sleep(seconds, streams)
         holder.timers.now = self.clock.advance()
-        for link, wire, connection in map(connections.__getitem__, ready):
-            if connection.socket.fileno() >= 0 and link in holder.chooser.links:
-                self._serve(link, wire, connection)
+        for link, stream in map(streams.__getitem__, ready):
+            if stream.connection.socket.fileno() >= 0 and link in holder.chooser.links:
+                self._serve(link, stream)
 
     def _delays_close(self) -> bool:
         holder = self.holder
@@ -327,10 +325,10 @@ class Driver:
         is_wanted = not holder.is_closed and (holder.is_idle or self._was_called)
         if holder.calls.open or self.commands or not is_wanted:
             return None
-        wire = None if link is None else self._wires.get(link)
-        if link is None or not isinstance(wire, Stream) or _unpatched.poll is None:
+        stream = None if link is None else self._wires.get(link)
+        if link is None or not isinstance(stream, Stream) or _unpatched.poll is None:
             return None
-        chooser, connection = holder.chooser, wire.connections[0]
+        chooser, connection = holder.chooser, stream.connection
         if not chooser.is_settled or chooser.needs.span < _loan.PROMISE_MIN or connection.output:
             return None
         self._was_called = False
@@ -365,22 +363,22 @@ class Driver:
             self._fail(loan.link, loan.problem)
 
     def _sleep(
-        self, seconds: Optional[float], connections: dict[int, tuple[Link, Wire, Connection]]
+        self, seconds: Optional[float], streams: dict[int, tuple[Link, Stream]]
     ) -> list[int]:
         bell = self._bell.fileno()
-        writers = [each for each, (_, _, connection) in connections.items() if connection.output]
+        writers = [each for each, (_, stream) in streams.items() if stream.connection.output]
         self._first_ring = self._new_ring()
-        ready = _wait([bell, *connections], writers, 0 if self.commands else seconds)
+        ready = _wait([bell, *streams], writers, 0 if self.commands else seconds)
         self._first_ring = _NO_RING
         if bell in ready:
             ready.remove(bell)
             self._bell.recv(4096)
         return ready
 
-    def _serve(self, link: Link, wire: Wire, connection: Connection) -> None:
+    def _serve(self, link: Link, stream: Stream) -> None:
         try:
-            connection.flush()
-            wire.on_readable(connection)
+            stream.connection.flush()
+            stream.on_readable()
         except FAILURES as error:
             self._fail(link, as_problem(error))
 
@@ -391,9 +389,8 @@ class Driver:
     def _follow_links(self) -> None:
         links = self.holder.chooser.links
         for link in [each for each in self._wires if each not in links]:
-            wire = self._wires.pop(link)
-            for connection in wire.connections if wire else ():
-                connection.socket.close()
+            if isinstance(stream := self._wires.pop(link), Stream):
+                stream.connection.socket.close()
             for dial in [each for each, purpose in self._dials.items() if purpose is link]:
                 dial.cancel()
         for link in links:
@@ -404,46 +401,29 @@ class Driver:
                 requests, link.outbox = link.outbox, []
                 wire.send(requests)
 
-    def _open(self, link: Link) -> None:
-        while self._unprepared:
-            self._unprepared.pop().prepare()
-        agent = self._agents[link.agent]
-        lifeline = self._lifeline[0] if agent.is_local else None
-
-        def on_dialed(dial: Dial, result: Union[Connection, OSError]) -> None:
-            if isinstance(result, OSError):
-                link.target = agent.target_of(dial)
-                return self._fail(link, result)
-            peer = Peer(agent.is_local, not dial.is_stream, dial.addresses)
-            deliver = functools.partial(self.holder.chooser.on_reply, link)
-            if dial.is_stream:
-                return self._attach(link, Stream(result, deliver), peer)
-
-            def dial_again(on_done: Callable[[Union[Connection, OSError]], None]) -> None:
-                self._dial(link, dial.same_address(), lambda _, other: on_done(other))
-
-            def deliver_later(number: int, reply: Reply) -> None:
-                self.commands.append(lambda: link in self._wires and deliver(number, reply))
-
-            self._attach(link, OldAgent(result, agent.is_local, dial_again, deliver_later), peer)
-
-        self._dial(link, Dial(agent, lifeline), on_dialed)
-
     def _attach(self, link: Link, wire: Wire, peer: Peer) -> None:
         self._wires[link] = wire
         self.holder.chooser.on_connected(link, peer)
 
-    def _dial(
-        self, link: Link, dial: Dial, on_done: Callable[[Dial, Union[Connection, OSError]], None]
-    ) -> None:
-        """In a thread of its own, so that no renewal waits for a name server or a disk."""
+    def _open(self, link: Link) -> None:
+        """Dials in a thread of its own, so that no renewal waits for a name server or a disk."""
+        while self._unprepared:
+            self._unprepared.pop().prepare()
+        agent = self._agents[link.agent]
+        dial = Dial(agent, self._lifeline[0] if agent.is_local else None)
+        chooser = self.holder.chooser
 
         def finish(result: Union[Connection, OSError]) -> None:
             del self._dials[dial]
-            if link in self.holder.chooser.links:
-                on_done(dial, result)
-            elif isinstance(result, Connection):
-                result.socket.close()
+            if link not in chooser.links:
+                if isinstance(result, Connection):
+                    result.socket.close()
+            elif isinstance(result, OSError):
+                link.target = agent.target_of(dial)
+                self._fail(link, result)
+            else:
+                stream = Stream(result, functools.partial(chooser.on_reply, link))
+                self._attach(link, stream, Peer(agent.is_local, dial.addresses))
 
         self._dials[dial] = link
         try:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Callable, Iterator, Optional
 
-from cachalot._connection import Connection, Deliver
+from cachalot._connection import Deliver
 from cachalot._fake_lock import Claim, Respond
 from cachalot._fake_request import Refusal, check_request, ok, require, seconds
 from cachalot._fake_table import MEMBER, Table
@@ -18,8 +18,6 @@ _LATEST_EVENTS = 16
 class FakeAgent:
     """Each route is a method, which returns its reply or passes it to `respond` later."""
 
-    connections: list[Connection] = []
-
     def __init__(self, timers: Timers, deliver: Deliver) -> None:
         self._timers = timers
         self._deliver = deliver
@@ -27,9 +25,6 @@ class FakeAgent:
         self._watches: list[Callable[[], bool]] = []
         self._news: list[Json] = []
         self._listener: Optional[Respond] = None
-
-    def on_readable(self, connection: Connection) -> None:
-        raise NotImplementedError("it has no connections")
 
     def send(self, requests: list[Json]) -> None:
         for request in requests:

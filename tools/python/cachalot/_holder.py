@@ -130,7 +130,7 @@ class _Write(Call):
     def __init__(self, holder: Holder, lease: Lease, fields: Json, on_done: Handler) -> None:
         body = fields | lease.who | {"token": lease.token}
         # Only its number keeps a repeated write from overtaking a later one.
-        self.is_repeatable = lease.orders_writes and bool(lease.who)
+        self.is_repeatable = lease.orders_writes
         if self.is_repeatable:
             body["number"] = next(holder.channel.numbers)
         super().__init__("value", body, holder.timers.now + holder.timeout, on_done)

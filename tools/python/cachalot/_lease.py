@@ -41,7 +41,7 @@ class Lease:
     ) -> None:
         self.claim = claim
         self.terms = terms
-        # The secret under which it was acquired; empty at an agent of 0.9.1.
+        # The secret under which it was acquired.
         self.who = who
         self.token: str = grant["token"]
         field = "key" if "key" in claim else "key_base64"
@@ -85,8 +85,7 @@ class Lease:
 
     def binds_to(self, link: Link) -> bool:
         """Whether the death of this process is to free it."""
-        is_closing = self.loss == CLOSING and not link.peer.is_old
-        return (link.peer.is_local or is_closing) and not self.terms.hold_at_least
+        return (link.peer.is_local or self.loss == CLOSING) and not self.terms.hold_at_least
 
     @property
     def is_cut_short(self) -> bool:

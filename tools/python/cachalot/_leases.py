@@ -15,7 +15,7 @@ from cachalot._wire import OK, Json, Reply, read_bytes, read_printable, to_durat
 
 ASK_PAUSE = 0.05
 # For a lock of which no notice tells.
-_POLL_INTERVAL = 1.0
+_NOTICES_PAUSE = 1.0
 # Renewals that are due within this time of each other share a request.
 _BATCH_INTERVAL = 0.25
 _BATCH_LOCKS_MAX = 256
@@ -119,10 +119,8 @@ class Leases:
         """Those of the application."""
         return list(self.by_token.values())
 
-    def on_result(
-        self, lease: Lease, sent_at: float, outcome: str, result: Json, *, is_renewal: bool = True
-    ) -> None:
-        """Takes in the answer to a renewal or a check."""
+    def on_result(self, lease: Lease, sent_at: float, outcome: str, result: Json) -> None:
+        """Takes in the answer to a renewal."""
         now = self._timers.now
         self._take_loss(lease, outcome, result)
         if outcome != "ok":
@@ -130,8 +128,8 @@ class Leases:
             lease.ask_at = now + ASK_PAUSE
         elif lease.is_kept and (now < lease.valid_until or not lease.is_confirmed):
             self.unbound.discard(lease)
-            lease.is_here |= is_renewal
-            self._extend(lease, sent_at, result, is_renewal)
+            lease.is_here = True
+            self._extend(lease, sent_at, result)
         self._review(lease)
 
     def renew_at_once(self, lease: Lease) -> None:
@@ -150,7 +148,7 @@ class Leases:
         link = self._chooser.active
         if link is None or not self.by_token:
             return
-        if self._listen_at <= self._timers.now and not link.peer.is_old:
+        if self._listen_at <= self._timers.now:
             self._listen_at = NEVER
             link.ask("notices", self.channel.who | {"wait": "60s"}, self._on_notices)
         due, self._due = self._due, {}
@@ -182,7 +180,7 @@ class Leases:
         groups = collections.defaultdict(list)
         for lease in due:
             if (entry := self._entry(lease)) is not None:
-                groups[bool(lease.who), lease.binds_to(link)].append((lease, entry))
+                groups[lease.binds_to(link)].append((lease, entry))
         for group in groups.values():
             first = total = 0
             for last, (_, entry) in enumerate(group):
@@ -192,18 +190,14 @@ class Leases:
                     first, total = last, size
             self._ask(link, group[first:])
 
-    def _extend(self, lease: Lease, sent_at: float, promise: Json, is_renewal: bool) -> None:
+    def _extend(self, lease: Lease, sent_at: float, promise: Json) -> None:
         now = self._timers.now
         lease.extend(sent_at, promise)
         quarter = max((lease.valid_until - sent_at) / 4, ASK_PAUSE / 2)
-        if is_renewal:
-            lease.renew_at = sent_at + quarter
-            if quarter > 4 * _BATCH_INTERVAL:
-                lease.renew_at -= lease.renew_at % _BATCH_INTERVAL
+        lease.renew_at = sent_at + quarter
+        if quarter > 4 * _BATCH_INTERVAL:
+            lease.renew_at -= lease.renew_at % _BATCH_INTERVAL
         lease.ask_at = max(lease.renew_at, now + ASK_PAUSE / 2)
-        if not lease.who:
-            poll_at = now + min(quarter, _POLL_INTERVAL)
-            lease.ask_at = min(lease.ask_at, poll_at) if lease.renew_at > now else poll_at
         if not lease.is_confirmed and lease.valid_until > now:
             self._needs.span = min(self._needs.span, promise["valid_ms"] / 1000)
             lease.is_confirmed = True
@@ -227,7 +221,7 @@ class Leases:
         lease.timer = self._timers.set(due, functools.partial(self._review, lease))
 
     def _entry(self, lease: Lease) -> Optional[Json]:
-        """What to ask for the lease: a renewal, a check, or nothing."""
+        """What to ask for the lease: a renewal, or nothing."""
         now, terms = self._timers.now, lease.terms
         is_due = now >= lease.renew_at or not lease.is_here
         renews = terms.renews and lease.lease_end < lease.renew_until
@@ -238,14 +232,11 @@ class Leases:
         elif is_due and renews and (lease.has_progressed or not terms.must_progress):
             lease.has_progressed = False
             lease.lease_end = max(lease.lease_end, min(now + terms.ttl, lease.renew_until))
-        elif lease.is_here:
-            if not lease.who and not (is_due and lease.is_cut_short):
-                return lease.name
-            if not lease.is_cut_short:
-                lease.is_asking = False
-                lease.ask_at = now + terms.ttl / 16 if renews else NEVER
-                self._review(lease)
-                return None
+        elif lease.is_here and not lease.is_cut_short:
+            lease.is_asking = False
+            lease.ask_at = now + terms.ttl / 16 if renews else NEVER
+            self._review(lease)
+            return None
         # A move does not prolong the lock.
         return lease.name | {"ttl": to_duration(max(lease.lease_end - now, TTL_MIN))}
 
@@ -258,19 +249,19 @@ class Leases:
                 return
             # A refusal of the batch says nothing about its locks.
             results = reply.body["locks"] if reply.status == 200 else [{}] * len(batch)
-            for (lease, entry), result in zip(batch, results, strict=True):
+            for (lease, _), result in zip(batch, results, strict=True):
                 outcome = result.get("outcome", "unavailable")
                 if outcome in ("ok", "not-held"):
                     self._needs.stalled_since = NEVER
                 lease.is_asking = False
-                self.on_result(lease, sent_at, outcome, result, is_renewal="ttl" in entry)
+                self.on_result(lease, sent_at, outcome, result)
 
         locks = [entry for _, entry in batch]
         body = first.who | {"locks": locks, "release_on_disconnect": first.binds_to(link)}
         link.ask("renew-many", body, on_reply)
 
     def _on_notices(self, reply: Reply) -> None:
-        self._listen_at = self._timers.now + (0 if reply.status == 200 else _POLL_INTERVAL)
+        self._listen_at = self._timers.now + (0 if reply.status == 200 else _NOTICES_PAUSE)
         for notice in reply.body.get("notices", ()):
             lease = self.by_token.get(notice.get("token"))
             if lease is not None and not self._take_loss(lease, notice["outcome"], notice):

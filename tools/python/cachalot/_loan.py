@@ -112,7 +112,7 @@ class Loan:
     def prepare(self) -> Copy:
         """Numbers the borrower's request, unless the agent has closed the connection."""
         if self.is_unwatched:
-            self._stream.on_readable(self.connection)
+            self._stream.on_readable()
         return Copy(self.link, next(self.link.numbers), self._driver.clock.read())
 
     def exchange(self, copy: Copy, route: str, body: Json) -> Optional[Reply]:
@@ -123,7 +123,7 @@ class Loan:
         self._stream.send([{"id": copy.number, "route": route, "body": body}])
         while not (self._is_recalled or driver.commands or connection.output):
             is_ready = self._poll.poll(INTERVAL * 1000)
-            self._stream.on_readable(connection)
+            self._stream.on_readable()
             if self._reply is not None:
                 return self._reply
             self._is_recalled |= not is_ready or driver.clock.read() > copy.sent_at + INTERVAL

@@ -28,7 +28,7 @@ def _release(channel: Channel, lease: Lease, other_secret: str = "") -> None:
 
 class _Move(Call):
     """Moves a lock here, and with `new_secret` replaces its secret. Of several such calls with one
-    secret, one succeeds. An agent or a cluster that is too old for that answers 400."""
+    secret, one succeeds. A cluster that has not enabled that feature answers 400."""
 
     decisive = ("ok", "not-held")
 
@@ -85,7 +85,7 @@ class Detachment:
 
     def _change_secret(self, unbound: Reply) -> None:
         lease = self._lease
-        if unbound.status != 200 or not lease.is_portable or "secret" not in lease.who:
+        if unbound.status != 200 or not lease.is_portable:
             return self._end(unbound)
 
         def on_done(reply: Reply) -> None:

@@ -83,10 +83,8 @@ class SharingLeases(Leases):
             for each in shared.locks.values():
                 super().stop(each, loss)
 
-    def on_result(
-        self, lease: Lease, sent_at: float, outcome: str, result: Json, *, is_renewal: bool = True
-    ) -> None:
-        super().on_result(lease, sent_at, outcome, result, is_renewal=is_renewal)
+    def on_result(self, lease: Lease, sent_at: float, outcome: str, result: Json) -> None:
+        super().on_result(lease, sent_at, outcome, result)
         shared = self._group_of[lease].shared if lease in self._group_of else None
         if shared is None or lease.is_asking:
             return
@@ -172,7 +170,7 @@ class SharingLeases(Leases):
         return list(shared.attach)
 
     def _is_eligible(self, lease: Lease) -> bool:
-        is_plain = lease.terms == Terms(lease.terms.ttl) and lease.is_portable and bool(lease.who)
+        is_plain = lease.terms == Terms(lease.terms.ttl) and lease.is_portable
         is_in_use = lease.is_confirmed and lease.loss is None
         return is_plain and is_in_use and lease.is_here and not lease.users
 
@@ -216,7 +214,7 @@ class SharingLeases(Leases):
 
     def _renew_shared(self, link: Link, shared: _Shared) -> None:
         anchor, sent_at = shared.anchor, self._timers.now
-        # An agent of an older release has no scopes, and another may have other rules.
+        # Another agent may have other access rules, and so other scopes.
         if _find_scope(link, shared.group.scope) is None:
             return self._dissolve(shared)
         is_partial = len(shared.detach) > _DETACH_MAX

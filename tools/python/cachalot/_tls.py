@@ -155,10 +155,9 @@ class RemoteAgent(Agent):
 
     def connect(self, dial: Dial) -> Connection:
         trust = self._credentials.load()
-        if dial.address is None:
-            addresses = self._addresses_at_dial = self._find_addresses()
-            dial.addresses = len(addresses)
-            dial.address = addresses[next(self._turns) % len(addresses)]
+        addresses = self._addresses_at_dial = self._find_addresses()
+        dial.addresses = len(addresses)
+        dial.address = addresses[next(self._turns) % len(addresses)]
         family, _, _, _, address = dial.address
         stream = dial.open_socket(family, address)
         stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

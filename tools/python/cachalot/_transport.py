@@ -47,18 +47,10 @@ class Dial:
         # Chosen by the agent, among so many.
         self.address: Any = None
         self.addresses = 1
-        self.is_stream = False
         self._agent = agent
         self._lifeline = lifeline
-        self._upgrades = True
         self._socket: Any = None
         self._is_cancelled = False
-
-    def same_address(self) -> Dial:
-        """For one more plain connection to the same agent."""
-        dial = Dial(self._agent, None)
-        dial.address, dial._upgrades = self.address, False
-        return dial
 
     def open_socket(self, family: int, address: Any) -> Any:
         if self._socket is not None:
@@ -73,7 +65,7 @@ class Dial:
     def run(self) -> Union[Connection, OSError]:
         try:
             connection = self._agent.connect(self)
-            self.is_stream = self._upgrades and connection.upgrade(self._lifeline)
+            connection.upgrade(self._lifeline)
             connection.socket.setblocking(False)
             return connection
         except Exception as error:

@@ -17,7 +17,7 @@ type event struct {
 	wire.Response
 	Event, Key, Text, Holding, Heir, Value, Secret string
 	Agents, Link, Addresses                        int
-	Local, Old, Untrusted                          bool
+	Local, Untrusted                               bool
 	Call                                           any
 	Renew                                          *bool
 	Token                                          int64    `json:",string"`
@@ -127,7 +127,7 @@ func (c *core) take(e *event) {
 	switch e.Event {
 	case "connected":
 		if link := c.links[e.Link]; !link.IsClosed {
-			c.Chooser.OnConnected(link, holder.Peer{IsLocal: e.Local, IsOld: e.Old, Addresses: e.Addresses})
+			c.Chooser.OnConnected(link, holder.Peer{IsLocal: e.Local, Addresses: e.Addresses})
 		}
 	case "closed":
 		c.Chooser.OnDisconnected(c.links[e.Link], e.Text, map[bool]string{true: "untrusted"}[e.Untrusted])

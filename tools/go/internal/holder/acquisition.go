@@ -32,9 +32,7 @@ type Acquisition struct {
 	redemption        *redemption // nil without a Predecessor
 	isInDoubt         bool        // an earlier acquire of this adoption may have had an effect
 	isLastTry         bool        // the wait has ended without an answer of the cluster
-	// Chosen with the first copy, since retries must come from the same holder.
-	who            wire.Who
-	idempotencyKey string
+	idempotencyKey    string      // chosen with the first copy
 }
 
 // Acquire starts an acquisition.
@@ -78,14 +76,6 @@ func (a *Acquisition) acquire(moved *wire.Reply) {
 		Route: "acquire", Body: wire.Body{Name: a.Claim.Name, Options: &a.Claim.Options}, AnswerBy: a.answerBy, OnDone: a.onAnswer,
 		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: decisiveForAcquire, acquire: a,
 	}
-	call.onLate = func(link *Link, reply *wire.Reply) {
-		// An agent of 0.9.1 cannot cancel a grant. The copy that is awaited gets a portable one too.
-		isWanted := a.holder.Leases.byToken[reply.Token] != nil || reply.Portable && call.number != 0
-		if reply.IsOK() && link.peer.IsOld && !isWanted {
-			body := wire.BodyOf(wire.NameOf(a.Claim.ExactKey(), reply.Token), wire.Who{})
-			link.ask("release", &body, ignore)
-		}
-	}
 	a.call, a.held = call, nil
 	for _, text := range a.Claim.Holding {
 		token, _ := strconv.ParseInt(text, 10, 64)
@@ -104,16 +94,11 @@ func (a *Acquisition) prepare(link *Link, body *wire.Body) bool {
 			return false
 		}
 	}
-	if !a.call.wasSent || a.who.Secret != "" && link.peer.IsOld {
-		a.cancel()
-		if a.who = h.who; link.peer.IsOld {
-			a.who = wire.Who{}
-		}
-		// Without a secret it must differ from the keys of other clients.
+	if !a.call.wasSent {
 		var digits [20]byte
 		a.idempotencyKey = h.who.Secret[:16] + "-" + string(strconv.AppendInt(digits[:0], h.drawNumber(), 10))
 	}
-	body.Who, body.IdempotencyKey = a.who, a.idempotencyKey
+	body.Who, body.IdempotencyKey = h.who, a.idempotencyKey
 	// If a late copy is granted and its agent fails, the lock lasts for this long.
 	body.TTL = wire.Duration(Min(a.Terms.TTL, validityMax))
 	if a.isLastTry {
@@ -141,9 +126,8 @@ func (a *Acquisition) cancel() {
 	}
 	identity := &wire.Options{Demand: a.Claim.Demand, Also: a.Claim.Also}
 	a.holder.Calls.begin(&Call{
-		Route: "cancel", Body: wire.Body{Name: a.Claim.Name, Options: identity, Who: a.who, IdempotencyKey: a.idempotencyKey},
+		Route: "cancel", Body: wire.Body{Name: a.Claim.Name, Options: identity, Who: a.holder.who, IdempotencyKey: a.idempotencyKey},
 		AnswerBy: a.holder.Timers.Now + validityMax, OnDone: a.redemption.waitFor(), isCleanUp: true,
-		Prepare: func(link *Link, body *wire.Body) bool { return !link.peer.IsOld || body.Secret == "" },
 	})
 }
 
@@ -151,7 +135,7 @@ func (a *Acquisition) onAnswer(reply *wire.Reply) {
 	h, call := a.holder, a.call
 	if reply.IsOK() {
 		lease := &Lease{
-			Claim: &a.Claim, Name: a.Claim.Name, Who: a.who, Terms: a.Terms, IsPortable: reply.Portable,
+			Claim: &a.Claim, Name: a.Claim.Name, Who: h.who, Terms: a.Terms, IsPortable: reply.Portable,
 			Values: reply.ExactValues(), ordersWrites: reply.OrdersWrites, isHere: true, onChange: a.onLeaseChanged,
 		}
 		a.Lease, lease.Name.Token = lease, reply.Token

@@ -31,12 +31,11 @@ type Call struct {
 	// Prepare completes the next copy. False: it cannot be sent yet, and each flush asks again. May be nil.
 	Prepare func(*Link, *wire.Body) bool
 
-	isCleanUp  bool                     // it goes on although no agent trusts the client, or that is closed
-	isAdopting bool                     // it is the first step of an adoption
-	decisive   []string                 // answers that hold whatever became of earlier copies
-	onRefusal  Handler                  // before a retry; it may finish the call
-	onLate     func(*Link, *wire.Reply) // takes the reply to a copy that is no longer awaited
-	acquire    *Acquisition             // that this call belongs to, if it is an acquire
+	isCleanUp  bool         // it goes on although no agent trusts the client, or that is closed
+	isAdopting bool         // it is the first step of an adoption
+	decisive   []string     // answers that hold whatever became of earlier copies
+	onRefusal  Handler      // before a retry; it may finish the call
+	acquire    *Acquisition // that this call belongs to, if it is an acquire
 
 	number          int64 // zero unless it is open
 	previous, next  *Call // in Calls.open
@@ -199,9 +198,6 @@ func (c *Calls) send(call *Call, link *Link) {
 
 func (c *Calls) onReply(call *Call, link *Link, reply *wire.Reply) {
 	if call.link != link {
-		if call.onLate != nil {
-			call.onLate(link, reply)
-		}
 		return
 	}
 	call.link = nil

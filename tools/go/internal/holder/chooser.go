@@ -28,8 +28,7 @@ type Handler func(*wire.Reply)
 // Peer is what the driver knows of the other end of a link.
 type Peer struct {
 	IsLocal   bool
-	IsOld     bool // an agent of 0.9.1, which knows no secrets and sends no notices
-	Addresses int  // that its name has
+	Addresses int // that its name has
 }
 
 // Target is the address of a failed attempt, and all that its name has in that IP family.
@@ -59,8 +58,6 @@ type Link struct {
 	openedAt, greetedAt, heardAt time.Duration
 	unreadySince                 time.Duration
 	awaitsHello                  bool
-	// A local agent of 0.9.1 frees the locks of a connection that is closed.
-	isRetired bool
 }
 
 // IsReady reports whether the agent can grant locks.
@@ -80,7 +77,6 @@ type needs struct {
 	stalledSince time.Duration  // since when no renewal was confirmed
 	immovable    map[int64]bool // locks that only that member can renew or release
 	member       string
-	secrets      int // the number of locks that have a secret
 
 	// Until then a lock may await its release, although none is held.
 	firstLeasesEnd time.Duration
@@ -253,7 +249,7 @@ func (c *Chooser) takeDistrust() *wire.Reply {
 func (c *Chooser) flush() time.Duration {
 	now, link := c.timers.Now, c.active
 	if !c.needs.isBusy {
-		c.dismiss(func(each *Link) bool { return each != link })
+		c.dismiss(c.isCandidate)
 		return Never
 	}
 	greetAt := Never
@@ -302,7 +298,7 @@ func (c *Chooser) noteAddresses(count int) {
 	}
 }
 
-func (c *Chooser) isCandidate(link *Link) bool { return link != c.active && !link.isRetired }
+func (c *Chooser) isCandidate(link *Link) bool { return link != c.active }
 
 func (c *Chooser) patience() time.Duration {
 	return Min(Max(c.needs.span/8, 100*time.Millisecond), time.Second) + 2*c.roundTrip
@@ -350,9 +346,7 @@ func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
 		return fmt.Sprintf("it answers %d: %s", hello.Status, wire.Printable(hello.Text))
 	case link == c.active:
 	case len(c.needs.immovable) > 0 && hello.ID != c.needs.member:
-		return "the locks of this client cannot move until all voters are upgraded"
-	case c.needs.secrets > 0 && link.peer.IsOld:
-		return "it cannot take over the locks of a later release; upgrade it"
+		return "a lock of this client is not portable, so only its agent can serve it"
 	case c.pin.cluster == "" && !c.isLastMember(link, hello) && (c.needs.span != Never || c.timers.Now < c.needs.firstLeasesEnd):
 		// An agent has granted a lock before it named its cluster.
 		return "the cluster of this client's locks is not known yet"
@@ -362,9 +356,6 @@ func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
 
 func (c *Chooser) onHello(link *Link, hello *wire.Reply) {
 	now, present := c.timers.Now, c.active
-	if link.isRetired {
-		return
-	}
 	isWanted := c.failingAt() <= now
 	link.awaitsHello = false
 	if hello.IsTransient() && link == present {
@@ -397,9 +388,6 @@ func (c *Chooser) onHello(link *Link, hello *wire.Reply) {
 
 func (c *Chooser) activate(link *Link) {
 	c.pin.note(link.Agent, link.hello, true)
-	if former := c.active; former != nil {
-		former.isRetired = former.peer.IsOld && former.peer.IsLocal
-	}
 	c.active, c.member = link, link.hello.ID
 	c.entry = memberAt(link.Agent, link.hello)
 	c.dismiss(c.isCandidate)
@@ -426,7 +414,7 @@ func (c *Chooser) dial() {
 	var oldest *Link
 	count := 0
 	for _, link := range c.Links {
-		if link.Agent == agent && !link.isRetired {
+		if link.Agent == agent {
 			if count++; oldest == nil && link != c.active {
 				oldest = link
 			}

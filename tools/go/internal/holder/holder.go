@@ -158,7 +158,7 @@ func (h *Holder) Write(lease *Lease, key, value string, stays bool, onDone Handl
 		Route: "value", Body: wire.BodyOf(wire.NameOf(key, lease.Name.Token), lease.Who),
 		AnswerBy: h.Timers.Now + h.timeout, OnDone: onDone, HasEffect: true,
 		// Only its number keeps a repeated write from overtaking a later one.
-		IsOnce: !lease.ordersWrites || lease.Who.Secret == "",
+		IsOnce: !lease.ordersWrites,
 		onRefusal: func(reply *wire.Reply) {
 			if reply.Status == http.StatusServiceUnavailable {
 				h.Leases.renewAtOnce(lease)
@@ -257,18 +257,10 @@ func (h *Holder) pin(lease *Lease, link *Link) {
 	if !lease.IsPortable {
 		needs.member, needs.immovable[lease.Name.Token] = link.hello.ID, true
 	}
-	if lease.Who.Secret != "" {
-		lease.needsSecrets = true
-		needs.secrets++
-	}
 }
 
 func (h *Holder) unpin(lease *Lease) {
 	delete(h.Chooser.needs.immovable, lease.Name.Token)
-	if lease.needsSecrets {
-		lease.needsSecrets = false
-		h.Chooser.needs.secrets--
-	}
 }
 
 func (h *Holder) drawNumber() int64 {

@@ -11,7 +11,7 @@ const (
 	ttlMin   = 100 * time.Millisecond
 	askPause = 50 * time.Millisecond
 	// For a lock of which no notice tells.
-	pollInterval = time.Second
+	noticesPause = time.Second
 	// Renewals that are due within this time of each other share a request.
 	batchInterval    = 250 * time.Millisecond
 	batchLocksMax    = 256
@@ -74,7 +74,6 @@ type Lease struct {
 	heldUntil    time.Duration // the end of its minimum hold
 	renewUntil   time.Duration // the end of its maximum hold, beyond which no automatic renewal reaches
 	isHere       bool          // the present agent has it
-	needsSecrets bool          // the chooser counts it in needs.secrets
 	isAsking     bool
 	askAt        time.Duration
 	renewAt      time.Duration
@@ -100,7 +99,7 @@ func (l *Lease) EndsWithMaximumHold() bool { return l.leaseEnd >= l.renewUntil &
 
 // bindsTo reports whether the death of this process is to free it.
 func (l *Lease) bindsTo(link *Link) bool {
-	return (link.peer.IsLocal || l.Loss == Closed && !link.peer.IsOld) && l.Terms.HoldAtLeast == 0
+	return (link.peer.IsLocal || l.Loss == Closed) && l.Terms.HoldAtLeast == 0
 }
 
 // isCutShort reports whether its lease outlasts its validity.
@@ -215,7 +214,7 @@ func (s *Leases) takeOrder(lease *Lease, order *wire.MustRelease) bool {
 	return lease.Loss != 0
 }
 
-// onResult takes in the answer to a renewal or a check, or a notice.
+// onResult takes in the answer to a renewal, or a notice.
 func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Result, isRenewal bool) {
 	if s.unbound[lease] && (result.MustRelease != nil || result.Outcome == "not-held" || result.Outcome == "ok" && isRenewal) {
 		if s.unbound[lease] = false; result.MustRelease != nil || result.Outcome != "ok" {
@@ -255,9 +254,6 @@ func (s *Leases) extend(lease *Lease, sentAt, promise time.Duration, isRenewal b
 		}
 	}
 	lease.askAt = Max(lease.renewAt, now+askPause/2)
-	if pollAt := now + Min(quarter, pollInterval); lease.Who.Secret == "" && (pollAt < lease.askAt || lease.renewAt <= now) {
-		lease.askAt = pollAt
-	}
 	if lease.isConfirmed {
 		return
 	}
@@ -318,11 +314,11 @@ func (s *Leases) flush() {
 	if link == nil || len(s.byToken) == 0 {
 		return
 	}
-	if s.listenAt <= s.timers.Now && !link.peer.IsOld {
+	if s.listenAt <= s.timers.Now {
 		s.listenAt = Never
 		link.ask("notices", &wire.Body{Who: *s.who, Wait: "60s"}, s.onNotices)
 	}
-	var open [4]*batch // by secret and binding
+	var open [2]*batch // by binding
 	due := s.due
 	s.due = nil
 	for _, lease := range s.shared.take(due, link) {
@@ -331,11 +327,8 @@ func (s *Leases) flush() {
 			continue
 		}
 		kind, size := 0, len(lease.Name.Key)+len(lease.Name.KeyBase64)
-		if lease.Who.Secret != "" {
-			kind = 2
-		}
 		if lease.bindsTo(link) {
-			kind++
+			kind = 1
 		}
 		if b := open[kind]; b == nil || len(b.leases) == batchLocksMax || b.keyBytes+size > batchKeyBytesMax {
 			open[kind] = s.beginBatch(link, lease)
@@ -345,7 +338,7 @@ func (s *Leases) flush() {
 	}
 }
 
-// entry returns what to ask for the lease: a renewal, a check, or nothing.
+// entry returns what to ask for the lease: a renewal, or nothing.
 func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
 	now, terms, entry := s.timers.Now, lease.Terms, wire.Renewal{Name: lease.Name}
 	isDue := now >= lease.renewAt || !lease.isHere
@@ -362,8 +355,6 @@ func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
 	case isDue && renews:
 		lease.leaseEnd = Max(lease.leaseEnd, Min(now+terms.TTL, lease.renewUntil))
 	case !lease.isHere:
-	case lease.Who.Secret == "" && !(isDue && lease.isCutShort()):
-		return entry, true
 	case !lease.isCutShort():
 		// A renewal may have succeeded since it became due.
 		if lease.isAsking, lease.askAt = false, Never; renews {
@@ -396,7 +387,7 @@ func (s *Leases) beginBatch(link *Link, first *Lease) *batch {
 				needs.stalledSince = Never
 			}
 			lease.isAsking = false
-			s.onResult(lease, sentAt, &results[i].Result, b.body.Locks[i].TTL != "")
+			s.onResult(lease, sentAt, &results[i].Result, true)
 			s.shared.onRenewedAlone(lease, sentAt)
 		}
 	})
@@ -405,7 +396,7 @@ func (s *Leases) beginBatch(link *Link, first *Lease) *batch {
 
 func (s *Leases) onNotices(reply *wire.Reply) {
 	if s.listenAt = s.timers.Now; !reply.IsOK() {
-		s.listenAt += pollInterval
+		s.listenAt += noticesPause
 	}
 	for i := range reply.Notices {
 		if lease := s.byToken[reply.Notices[i].Token]; lease != nil {

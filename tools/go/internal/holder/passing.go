@@ -26,8 +26,8 @@ func (h *Holder) discard(lease *Lease, otherSecret string) {
 }
 
 // move returns a call that moves the lease here, and replaces its secret unless
-// newSecret is empty. Of several such calls with one secret, one succeeds. An
-// agent or a cluster that is too old for that answers 400.
+// newSecret is empty. Of several such calls with one secret, one succeeds. A
+// cluster that has not enabled that feature answers 400.
 func move(lease *Lease, newSecret string, answerBy time.Duration, onDone Handler) *Call {
 	call := &Call{
 		Route: "renew", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: answerBy,
@@ -87,7 +87,7 @@ func (d *detachment) onUnbound(reply *wire.Reply) {
 }
 
 func (d *detachment) changeSecret(unbound *wire.Reply) {
-	if !unbound.IsOK() || !d.lease.IsPortable || d.lease.Who.Secret == "" {
+	if !unbound.IsOK() || !d.lease.IsPortable {
 		d.end(unbound, "")
 		return
 	}

@@ -75,7 +75,7 @@ func (s *sharedLeases) take(due []*Lease, link *Link) []*Lease {
 		if !shared.isDue && (!isFull || shared.isPausing) || shared.askedAt == link || shared.anchor.Loss != 0 {
 			continue
 		}
-		// An agent of an older release has no scopes, and another may have other rules.
+		// Another agent may have other access rules, and so other scopes.
 		if _, hasScope := findScope(link, shared.scope); hasScope {
 			s.renew(shared, link, due)
 		} else {

@@ -79,7 +79,7 @@ type Key struct {
 	Demand
 }
 
-// Who identifies a client. It is empty for the locks of an agent of 0.9.1.
+// Who identifies a client.
 type Who struct {
 	Secret      string `json:"secret,omitempty"`
 	FirstCaller string `json:"first_caller,omitempty"`
