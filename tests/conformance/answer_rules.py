@@ -576,15 +576,10 @@ def a_watch_that_is_refused_for_the_timeout_fails(world):
     expect(world.wake is None, "the client has not come to rest")
 
 
-def start_with_an_agent_of_0_12(world):
-    world.start(agents=1)
-    world.agents[0].shortest_wait_ms = 100
-
-
 @core_rule("2.8")
 def the_shortest_wait_gets_a_free_lock(world):
     for wait_ms, handshake_ms in (1, 1), (1, 3 * SECOND), (100, 50), (100, 3 * SECOND):
-        start_with_an_agent_of_0_12(world)
+        world.start(agents=1)
         world.agents[0].handshake_ms = handshake_ms
         world.hold("k", MINUTE, wait_ms=wait_ms)
         world.run(SECOND)
@@ -594,7 +589,7 @@ def the_shortest_wait_gets_a_free_lock(world):
 @core_rule("2.8")
 def the_shortest_wait_for_a_held_lock_times_out(world):
     for handshake_ms in 1, 3 * SECOND:
-        start_with_an_agent_of_0_12(world)
+        world.start(agents=1)
         world.agents[0].handshake_ms = handshake_ms
         world.table.busy.add("k")
         world.finish(world.acquire("k", MINUTE, 1), "timed-out")
@@ -604,20 +599,10 @@ def the_shortest_wait_for_a_held_lock_times_out(world):
 @core_rule("2.8")
 def a_wait_for_a_free_lock_reports_an_outage(world):
     for wait_ms in 1, 100, 3 * SECOND:
-        start_with_an_agent_of_0_12(world)
+        world.start(agents=1)
         world.agents[0].refuse(503, "unavailable", ["acquire"])
         call = world.finish(world.acquire("k", MINUTE, wait_ms), "refused", "unknown")
         expect("it is unavailable" in call.result["text"], f"no cause: {call.result}")
-
-
-@core_rule("2.8")
-def an_acquire_is_cancelled_after_a_wait_that_the_cluster_has_not_answered(world):
-    start_with_an_agent_of_0_12(world)
-    world.agents[0].refuse(403, "invalid", ["acquire"])
-    call = world.finish(world.acquire("k", MINUTE, 50), "refused")
-    world.run(SECOND)
-    has_waited = any(each.status == 409 for each in call.copies)
-    expect(has_waited and world.sent("cancel"), "the copy that timed out was not cancelled")
 
 
 @core_rule("2.8")

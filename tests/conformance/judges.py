@@ -372,9 +372,7 @@ class Answers(Judge):
         # A grant decides the copies before it.
         since = max((i + 1 for i, each in enumerate(answers) if each == "ok"), default=0)
         is_doubtful = any(map(is_in_doubt, copies[since:])) and call.op != "get"
-        is_contended = answers[-1:] == ["held"] or (
-            answers[-1:] == ["timed-out"] and "holder" in copies[-1].response
-        )
+        is_contended = answers[-1:] in (["held"], ["timed-out"])
         complaint = f"section 2: {call} got {call.result} after {answers}"
         if call.op == "adopt" and outcome == "unknown" and self._may_have_new_secret(call):
             return

@@ -33,8 +33,6 @@ class VirtualAgent:
         self.stalled, self.refusals = (), {}
         # Whether a request takes effect in spite of 504.
         self.applies_unknown = True
-        # As in 0.12.0, a shorter wait ends with `timed-out` before the cluster has answered.
-        self.shortest_wait_ms = 0
         # Which locks of batches it leaves out.
         self.omissions = itertools.repeat(False)
         held, self._held = self._held, {}
@@ -53,9 +51,6 @@ class VirtualAgent:
 
     def serve(self, request, respond):
         route, refusal = request.route, self.refusals.get(request.route)
-        wait_ms = to_ms(request.body.get("wait", 0))
-        if route == "acquire" and 0 < wait_ms < self.shortest_wait_ms:
-            return self._world.later(wait_ms, lambda: respond(*failure(409, "timed-out")))
         if route in self.stalled:
             self._held[request] = respond
             return self._world.later(_STALL_MS, lambda: self._give_up(request))

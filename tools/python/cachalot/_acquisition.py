@@ -18,7 +18,6 @@ _WAIT_MAX = 7 * 24 * 3600
 _ANSWER_MARGIN = 2.0
 # The fields that name an acquire, besides its idempotency key.
 _IDENTITY = ("key", "key_base64", "mode", "permits", "takes", "also")
-_TIMED_OUT = {"outcome": "timed-out", "text": "timed out waiting for the lock"}
 
 
 class _Cancellation(Call):
@@ -156,11 +155,8 @@ class Acquisition:
                 confirm_by = max(self.answer_by, channel.timers.now + channel.timeout)
                 self._set_timer(confirm_by, self._fail_unconfirmed)
             return
-        if call.is_last_try and reply.outcome == "held":
-            reply = Reply(reply.status, reply.body | _TIMED_OUT)
-        has_timed_out = call.is_last_try or reply.outcome == "timed-out"
         # An agent undoes what it has refused, but may fail before it can.
-        if call.is_in_doubt or call.refusal is not None or has_timed_out:
+        if call.is_in_doubt or call.refusal is not None or reply.outcome == "timed-out":
             call.cancel()
         if reply.outcome == "not-held" and self._redemption is not None:
             self._is_in_doubt |= reply.is_unknown
@@ -204,8 +200,6 @@ class Acquisition:
 class _Acquire(Call):
     waits = has_effect = True
     decisive = ("ok", "held", "timed-out", "deadlock")
-    # The wait has ended without an answer of the cluster, so further copies do not wait.
-    is_last_try = False
 
     def __init__(self, acquisition: Acquisition, on_done: Handler, sent_key: str = "") -> None:
         super().__init__("acquire", acquisition.claim, acquisition.answer_by, on_done)
@@ -228,15 +222,6 @@ class _Acquire(Call):
             self._idempotency_key = channel.draw_idempotency_key()
         wait = None if self._wait_end is None else self._wait_end - channel.timers.now
         return to_acquire(link, self.body | channel.who, self._terms, self._idempotency_key, wait)
-
-    def asks_again(self, reply: Reply) -> bool:
-        """A `timed-out` without a holder does not show that the lock is held (rule 2.8)."""
-        if reply.outcome != "timed-out" or "holder" in reply.body:
-            return False
-        if self._wait_end is None or self._wait_end - self.sent_at > _WAIT_MAX:
-            return False
-        self._wait_end, self.is_last_try = None, True
-        return True
 
     def cancel(self) -> None:
         if not self._idempotency_key:

@@ -80,10 +80,6 @@ class Call:
     def should_retry(self, reply: Reply) -> bool:
         return reply.is_transient
 
-    def asks_again(self, reply: Reply) -> bool:
-        """Whether this failure is no answer, so that the next copy needs no pause."""
-        return False
-
 
 class Calls:
     def __init__(self, timers: Timers, chooser: Chooser) -> None:
@@ -190,9 +186,6 @@ class Calls:
         call.link = None
         if reply.status != 200:
             call.is_in_doubt |= call.has_effect and reply.is_unknown
-            if call.asks_again(reply):
-                self._queues[call.waits].append(call)
-                return
             if call.should_retry(reply) and (call.is_repeatable or not call.is_in_doubt):
                 call.refusal = reply
                 retry_at = self._timers.now + _RETRY_PAUSE * 2 ** min(call.retries, 4)

@@ -14,7 +14,7 @@ from cachalot._timers import NEVER, Timer
 from cachalot._wire import OK, Json, Reply, read_bytes, read_printable, to_duration
 
 ASK_PAUSE = 0.05
-# For a lock of which no notice tells.
+# After a request for notices has failed.
 _NOTICES_PAUSE = 1.0
 # Renewals that are due within this time of each other share a request.
 _BATCH_INTERVAL = 0.25

@@ -31,7 +31,6 @@ type Acquisition struct {
 	timer             Timer
 	redemption        *redemption // nil without a Predecessor
 	isInDoubt         bool        // an earlier acquire of this adoption may have had an effect
-	isLastTry         bool        // the wait has ended without an answer of the cluster
 	idempotencyKey    string      // chosen with the first copy
 }
 
@@ -74,7 +73,7 @@ func (a *Acquisition) acquire(moved *wire.Reply) {
 	}
 	call := &Call{
 		Route: "acquire", Body: wire.Body{Name: a.Claim.Name, Options: &a.Claim.Options}, AnswerBy: a.answerBy, OnDone: a.onAnswer,
-		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: decisiveForAcquire, acquire: a,
+		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: decisiveForAcquire,
 	}
 	a.call, a.held = call, nil
 	for _, text := range a.Claim.Holding {
@@ -101,22 +100,10 @@ func (a *Acquisition) prepare(link *Link, body *wire.Body) bool {
 	body.Who, body.IdempotencyKey = h.who, a.idempotencyKey
 	// If a late copy is granted and its agent fails, the lock lasts for this long.
 	body.TTL = wire.Duration(Min(a.Terms.TTL, validityMax))
-	if a.isLastTry {
-		body.Wait = ""
-	} else if a.Wait > 0 {
+	if a.Wait > 0 {
 		body.Wait = wire.Duration(Min(Max(a.waitEnd-h.Timers.Now, time.Millisecond), waitMax))
 	}
 	body.Binds = link.peer.IsLocal && a.Terms.HoldAtLeast == 0
-	return true
-}
-
-// asksAgain reports whether the next copy is sent at once, without a wait. A
-// "timed-out" without a holder does not show that the lock is held (rule 2.8).
-func (a *Acquisition) asksAgain(reply *wire.Reply) bool {
-	if reply.Outcome != "timed-out" || reply.Obstacle.Item != nil || a.isLastTry || a.waitEnd-a.call.sentAt > waitMax {
-		return false
-	}
-	a.isLastTry = true
 	return true
 }
 
@@ -146,12 +133,8 @@ func (a *Acquisition) onAnswer(reply *wire.Reply) {
 		}
 		return
 	}
-	if a.isLastTry && reply.Outcome == "held" {
-		copied := *reply
-		copied.Outcome, copied.Text, reply = "timed-out", "timed out waiting for the lock", &copied
-	}
 	// An agent undoes what it has refused, but may fail before it can.
-	if call.isInDoubt || call.refusal != nil || a.isLastTry || reply.Outcome == "timed-out" {
+	if call.isInDoubt || call.refusal != nil || reply.Outcome == "timed-out" {
 		a.cancel()
 	}
 	hasMoved := reply.Outcome == "not-held" && a.Predecessor != nil

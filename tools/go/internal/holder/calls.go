@@ -31,11 +31,10 @@ type Call struct {
 	// Prepare completes the next copy. False: it cannot be sent yet, and each flush asks again. May be nil.
 	Prepare func(*Link, *wire.Body) bool
 
-	isCleanUp  bool         // it goes on although no agent trusts the client, or that is closed
-	isAdopting bool         // it is the first step of an adoption
-	decisive   []string     // answers that hold whatever became of earlier copies
-	onRefusal  Handler      // before a retry; it may finish the call
-	acquire    *Acquisition // that this call belongs to, if it is an acquire
+	isCleanUp  bool     // it goes on although no agent trusts the client, or that is closed
+	isAdopting bool     // it is the first step of an adoption
+	decisive   []string // answers that hold whatever became of earlier copies
+	onRefusal  Handler  // before a retry; it may finish the call
 
 	number          int64 // zero unless it is open
 	previous, next  *Call // in Calls.open
@@ -202,10 +201,6 @@ func (c *Calls) onReply(call *Call, link *Link, reply *wire.Reply) {
 	}
 	call.link = nil
 	call.isInDoubt = call.isInDoubt || call.HasEffect && reply.IsUnknown()
-	if call.acquire != nil && call.acquire.asksAgain(reply) {
-		c.enqueue(call)
-		return
-	}
 	if !reply.IsTransient() || call.IsOnce && call.isInDoubt {
 		c.Finish(call, reply)
 		return

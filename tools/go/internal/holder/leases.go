@@ -10,7 +10,7 @@ import (
 const (
 	ttlMin   = 100 * time.Millisecond
 	askPause = 50 * time.Millisecond
-	// For a lock of which no notice tells.
+	// After a request for notices has failed.
 	noticesPause = time.Second
 	// Renewals that are due within this time of each other share a request.
 	batchInterval    = 250 * time.Millisecond

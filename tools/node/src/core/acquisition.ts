@@ -9,7 +9,6 @@ import {
 import type { Timer } from "./timers.js";
 
 const WAIT_MAX_MS = 7 * 24 * 3600_000;
-const TIMED_OUT: Report = { outcome: "timed-out", text: "timed out waiting for the lock" };
 
 export interface Claim extends Body {
   key: string;
@@ -42,8 +41,6 @@ export function requestGrant(
   for (const lease of held) lease.openCalls++;
   const isReady = (link: Link): boolean =>
     leases.areHere(held, call) && wish.isReady?.(link, () => calls.resume(call)) !== false;
-  // The wait has ended without an answer of the cluster, so further copies do not wait.
-  let isLastTry = false;
   const call: Call = calls.begin({
     route: "acquire",
     lane: waitMs ? "wait" : "prompt",
@@ -51,29 +48,20 @@ export function requestGrant(
     decisive: ["held", "timed-out", "deadlock"],
     answerBy: waitEnd + channel.timeoutMs,
     retries: wish.retries,
-    // A "timed-out" without a holder does not show that the lock is held (rule 2.8).
-    asksAgain(report, { sentAt }) {
-      if (report.outcome !== "timed-out" || "holder" in report) return false;
-      if (isLastTry || waitEnd - sentAt > WAIT_MAX_MS) return false;
-      isLastTry = true;
-      return true;
-    },
     body: (link) => !isReady(link) ? undefined : {
       // V8 is ten times as slow to add fields to a literal that begins with a spread.
       idempotency_key, ...claim, ...channel.identity,
       // A late copy can hold the lock for its first lease.
       ttl: duration(Math.min(terms.ttlMs, PROMISE_MAX_MS)),
-      wait: waitMs && !isLastTry
+      wait: waitMs
         ? duration(Math.min(Math.max(waitEnd - timers.now, 1), WAIT_MAX_MS)) : undefined,
       release_on_disconnect: channel.binds(terms, link),
     },
     done(report, { isInDoubt, refusal, sentAt }) {
       for (const lease of held) lease.openCalls--;
       let cancellation: Call | undefined;
-      if (isLastTry && report.outcome === "held") report = { ...report, ...TIMED_OUT };
-      const hasTimedOut = isLastTry || report.outcome === "timed-out";
       // An agent undoes what it has refused, but may fail before it can.
-      if (report.outcome !== "ok" && (isInDoubt || refusal || hasTimedOut)) {
+      if (report.outcome !== "ok" && (isInDoubt || refusal || report.outcome === "timed-out")) {
         const { key, mode, permits, takes, also } = claim;
         cancellation = calls.begin({
           route: "cancel", lane: "clean-up", effect: "none", answerBy: timers.now + PROMISE_MAX_MS,

@@ -25,8 +25,6 @@ export interface Request {
   decisive?: readonly string[];
   /** Sees each failure, and decides whether to repeat the request. */
   retries?(reply: Reply): boolean;
-  /** Whether a failure is no answer, so that the next copy needs no pause. */
-  asksAgain?(report: Report, call: Call): boolean;
   done(report: Report, call: Call): void;
   /** If the call is ended while its effect is unknown, it goes on as a clean-up until this. */
   afterwards?(report: Report): void;
@@ -183,7 +181,6 @@ export class Calls {
   private onReply(call: Call, reply: Reply): void {
     const { status, body } = reply;
     call.forgetCopy(status !== 200 && body.effect !== "refused");
-    if (status !== 200 && call.request.asksAgain?.(body, call)) return this.resume(call);
     const retries = call.request.retries ?? isTransient;
     if (!retries(reply) || !call.isRepeatable) return this.end(call, body);
     call.refusal = body;

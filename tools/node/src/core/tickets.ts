@@ -171,7 +171,7 @@ export class Adoption {
 
 /** A renewal with a `new_secret`. Of several for one grant, one succeeds. */
 class SecretChange {
-  /** The cluster is too old, and keeps the secret. That counts as a success. */
+  /** The cluster has not enabled that feature, and keeps the secret. That counts as a success. */
   isUnsupported = false;
 
   constructor(private readonly held: Held, private readonly secret: string) {}

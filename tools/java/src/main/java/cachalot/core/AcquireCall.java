@@ -46,14 +46,7 @@ final class AcquireCall extends Call {
   @Override
   void answered(Reply reply) {
     needsCancel |= reply == Reply.BROKEN || reply.is("timed-out") || reply.status() >= 500;
-    // A "timed-out" without a holder does not show that the lock is held (2.8).
-    if (reply.is("timed-out") && !reply.body().has("holder") && reply.sentAt() < waitEnd
-        && core.now >= waitEnd) {
-      openOn = null;
-      submit();
-    } else {
-      super.answered(reply);
-    }
+    super.answered(reply);
   }
 
   @Override
@@ -67,7 +60,7 @@ final class AcquireCall extends Call {
     return reply.is("timed-out") || super.repeatsAfter(reply);
   }
 
-  /** An older cluster ignores the cancellation. */
+  /** A cluster that has not enabled its features yet ignores the cancellation. */
   @Override
   void late(Reply reply) {
     if (reply.isOk()) {
