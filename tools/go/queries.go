@@ -8,8 +8,7 @@ import (
 	"example.com/cachalot/internal/wire"
 )
 
-// An agent before 0.11.0 counts a watch that its caller has left for so long.
-const watchPoll = "10s"
+const watchPoll = "30s"
 
 // LockInfo describes one holder of a lock.
 type LockInfo struct {

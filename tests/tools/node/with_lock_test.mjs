@@ -139,7 +139,7 @@ check("an old agent, an unsafe socket and a missing one are reported", async () 
   await assert.rejects(attempt(100), { code: "unavailable", effect: "refused" });
   const server = createServer((_, response) => response.writeHead(404).end()).unref();
   await once(server.listen(agents), "listening");
-  await assert.rejects(attempt(), { code: "configuration", message: /0\.10\.0 or later/ });
+  await assert.rejects(attempt(), { code: "configuration", message: /0\.13\.0 or later/ });
   chmodSync(directory, 0o777);
   await assert.rejects(attempt(), { code: "configuration", message: /other users can write/ });
   server.close();

@@ -18,8 +18,9 @@ from cachalot._wire import CLOSED, Json, read_bytes, text_field, to_duration
 
 T = TypeVar("T")
 
-# An agent before 0.11.0 counts a watch that its caller has left for so long.
-_POLL_SECONDS = 10.0
+_POLL_SECONDS = 30.0
+# After the end of a watch, for the answer to its last poll.
+_ANSWER_SECONDS = 10.0
 
 Plan = Generator[Query, Json, T]
 
@@ -113,7 +114,7 @@ class Feed:
     def read(self) -> Plan[list[Event]]:
         left = max(0, self._end - self._clock.read())
         position = {"cursor": self.cursor, "wait": to_duration(min(left, _POLL_SECONDS))}
-        body = yield Query("events", self._subject | position, left + _POLL_SECONDS)
+        body = yield Query("events", self._subject | position, left + _ANSWER_SECONDS)
         self.cursor = body["cursor"]
         self.is_over = self._clock.read() >= self._end
         if body["missed"]:

@@ -73,7 +73,7 @@ export class Stream implements Connection {
     if (end < 0) return false;
     const status = /^HTTP\/1\.[01] (\d+)/.exec(this.buffered)?.[1];
     if (status === "404") {
-      throw new CachalotError("configuration", "no /v1/stream: the agent must be 0.10.0 or later");
+      throw new CachalotError("configuration", "no /v1/stream: the agent must be 0.13.0 or later");
     }
     if (status === "403") throw new CachalotError("configuration", "the agent denies access");
     if (status !== "101") throw new Error(`/v1/stream answered ${status ?? "without HTTP"}`);

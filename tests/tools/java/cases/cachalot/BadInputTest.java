@@ -97,7 +97,7 @@ final class BadInputTest {
     ServerSocketChannel server = serve("HTTP/1.1 404 Not Found\r\n\r\n");
     try (server; Client client = builder().connect()) {
       assertEquals(Reason.CONFIGURATION,
-          assertFails(CachalotException.class, "0.10.0", () -> client.acquire("k")).reason());
+          assertFails(CachalotException.class, "0.13.0", () -> client.acquire("k")).reason());
     }
   }
 

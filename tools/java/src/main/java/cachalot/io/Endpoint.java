@@ -59,7 +59,7 @@ abstract class Endpoint implements Connection.Dialer {
     String status = awaitLine(transport);
     if (status.startsWith("HTTP/1.1 404")) {
       throw new UntrustedException(
-          "the agent has no /v1/stream; the Java client needs agents of 0.10.0 or later");
+          "the agent has no /v1/stream; the Java client needs agents of 0.13.0 or later");
     } else if (!status.startsWith("HTTP/1.1 101")) {
       throw new IOException("the agent has refused the connection with " + status.strip());
     }
