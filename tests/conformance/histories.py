@@ -78,7 +78,7 @@ class History:
         self._world, self._rng = world, random.Random(seed)
         rng = self._rng
         world.start(agents=rng.choice([1, 2, 2, 3, 3]))
-        world.keeps_attached = seed % 2 == 1
+        world.notifies_anchor = seed % 2 == 0
         world.table.is_portable = rng.random() < 0.9
         world.table.orders_writes = rng.random() < 0.8
         world.table.promise_max_ms = rng.choice([59_000, 59_000, 9000, 4000])

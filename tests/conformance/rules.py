@@ -3,6 +3,8 @@
 import collections
 import subprocess
 import time
+from collections.abc import Callable
+from typing import Any
 
 # Shorter than the first lease of a lock, so that its end passes no rule.
 PATIENCE_S = 40
@@ -39,17 +41,17 @@ def core_rule(name, *needs):
     return rule(name, *needs, kind="core")
 
 
-def sharing_rule(name, *needs):
-    """A core rule about shared leases. It also runs with agents that behave as those of 0.11.0."""
+def revocation_rule(name: str) -> Callable:
+    """A core rule that revokes an attached lock. It runs with each notice that can report that."""
 
-    def register(check):
-        def with_former_agents(world):
-            world.keeps_attached = False
+    def register(check: Callable) -> Callable:
+        def through_the_anchor(world: Any) -> None:
+            world.notifies_anchor = True
             check(world)
 
-        with_former_agents.__name__ = f"{check.__name__} (agents of 0.11.0)"
-        core_rule(name, "shared-lease", *needs)(with_former_agents)
-        return core_rule(name, "shared-lease", *needs)(check)
+        through_the_anchor.__name__ = f"{check.__name__} (notice for the anchor)"
+        core_rule(name, "shared-lease")(through_the_anchor)
+        return core_rule(name, "shared-lease")(check)
 
     return register
 

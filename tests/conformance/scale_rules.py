@@ -1,6 +1,6 @@
 """Sections 4, 5 and 8 of the contract, in virtual time. The judges watch each rule, too."""
 
-from tests.conformance.rules import MINUTE, SECOND, core_rule, expect, sharing_rule
+from tests.conformance.rules import MINUTE, SECOND, core_rule, expect, revocation_rule
 from tests.conformance.virtual_agent import RENEWALS
 from tests.conformance.virtual_table import ANCHOR
 
@@ -197,7 +197,7 @@ def changes_are_repeated_until_they_are_confirmed(world):
     expect_usable(world, keys + late)
 
 
-@sharing_rule("8.5")
+@core_rule("8.5", "shared-lease")
 def a_missing_lock_is_not_extended(world):
     keys = share(world)
     world.table.lose(*world.table.holders(keys[0]))
@@ -209,7 +209,7 @@ def a_missing_lock_is_not_extended(world):
     expect_shared(world, keys[1:])
 
 
-@sharing_rule("8.6")
+@core_rule("8.6", "shared-lease")
 def a_write_takes_its_lock_off_the_lease(world):
     keys = share(world)
     world.finish(world.call("write", keys[0], value="a"), "ok", within_ms=10)
@@ -223,13 +223,13 @@ def a_write_takes_its_lock_off_the_lease(world):
     expect(world.table.holders(keys[0])[0].anchor is None, "it was attached during the write")
 
 
-@sharing_rule("8.6")
+@core_rule("8.6", "shared-lease")
 def an_acquire_takes_the_locks_that_it_holds_off_the_lease(world):
     keys = share(world)
     world.finish(world.acquire("next", MINUTE, holding=keys[0]), "ok", within_ms=10)
 
 
-@sharing_rule("8.6", "tickets")
+@core_rule("8.6", "shared-lease", "tickets")
 def a_detached_lock_leaves_the_lease(world):
     keys = share(world)
     world.finish(world.call("detach", keys[0], ttl_ms=5 * SECOND), "ok", within_ms=10)
@@ -237,7 +237,7 @@ def a_detached_lock_leaves_the_lease(world):
     expect(not world.table.holders(keys[0]), "it is still renewed")
 
 
-@sharing_rule("8.7")
+@revocation_rule("8.7")
 def a_revocation_reaches_an_attached_lock_at_once(world):
     keys = share(world)
     world.revoke(keys[0])
@@ -247,7 +247,7 @@ def a_revocation_reaches_an_attached_lock_at_once(world):
     expect_usable(world, keys[1:])
 
 
-@sharing_rule("8.7")
+@core_rule("8.7", "shared-lease")
 def a_revoked_anchor_stops_its_locks_and_is_released_last(world):
     keys = share(world)
     world.table.revoke(*anchors_of(world))
@@ -262,7 +262,7 @@ def a_revoked_anchor_stops_its_locks_and_is_released_last(world):
     expect(not world.table.grants, "the anchor was not released")
 
 
-@sharing_rule("8.7")
+@core_rule("8.7", "shared-lease")
 def a_shared_renewal_can_carry_the_revocation_of_its_anchor(world):
     for outcome in "ok", "not-held":
         world.start(agents=2)
@@ -276,7 +276,7 @@ def a_shared_renewal_can_carry_the_revocation_of_its_anchor(world):
         expect(not is_left, "a lock counts on a shared lease that is revoked")
 
 
-@sharing_rule("8.8")
+@core_rule("8.8", "shared-lease")
 def locks_outlive_their_shared_lease(world):
     for end in "lost", 400, 403, "scope":
         world.start(agents=2)
@@ -298,7 +298,7 @@ def locks_outlive_their_shared_lease(world):
             expect_shared(world, keys)
 
 
-@sharing_rule("8.8")
+@core_rule("8.8", "shared-lease")
 def attached_locks_end_with_their_validity(world):
     keys = share(world)
     world.take_down(0, 1)
@@ -383,7 +383,7 @@ def a_shared_renewal_that_fails_is_repeated_soon_and_changes_nothing(world):
     expect_shared(world, keys)
 
 
-@sharing_rule("8.4")
+@revocation_rule("8.4")
 def a_lock_may_end_or_move_while_it_is_being_attached(world):
     for blow in "release", "revoke", "move":
         world.start(agents=2)
@@ -411,7 +411,7 @@ def a_missing_lock_that_the_client_does_not_know_is_detached(world):
     expect("5" not in anchor.attached, "it stays on the lease")
 
 
-@sharing_rule("8.5")
+@core_rule("8.5", "shared-lease")
 def a_late_shared_renewal_revives_no_lock(world):
     keys = share(world)
     world.await_request("renew-shared")
@@ -422,7 +422,7 @@ def a_late_shared_renewal_revives_no_lock(world):
     expect(not any(map(world.is_usable, keys)), "a lock is valid again")
 
 
-@sharing_rule("8.6", "manual")
+@core_rule("8.6", "shared-lease", "manual")
 def the_application_can_renew_an_attached_lock(world):
     keys = share(world)
     world.finish(world.call("renew", keys[0], ttl_ms=5 * SECOND), "ok", within_ms=10)
@@ -430,7 +430,7 @@ def the_application_can_renew_an_attached_lock(world):
     expect_usable(world, keys)
 
 
-@sharing_rule("8.7")
+@core_rule("8.7", "shared-lease")
 def a_lock_is_not_attached_to_a_revoked_anchor(world):
     keys = share(world)
     late = [keys.pop()] + hold_many(world, 1, 10 * SECOND, "k-late")
@@ -447,7 +447,7 @@ def a_lock_is_not_attached_to_a_revoked_anchor(world):
     expect_shared(world, keys + late)
 
 
-@sharing_rule("8.8")
+@core_rule("8.8", "shared-lease")
 def an_anchor_that_comes_after_its_last_lock_is_released(world):
     world.agents[0].hello["scopes"] = ["k"]
     keys = hold_many(world, 20, 10 * SECOND)
@@ -458,7 +458,7 @@ def an_anchor_that_comes_after_its_last_lock_is_released(world):
     expect(not world.table.grants and world.wake is None, "the client has not come to rest")
 
 
-@sharing_rule("8.3")
+@revocation_rule("8.3")
 def a_lock_that_is_revoked_before_its_attachment_is_detached(world):
     world.start(agents=1)
     keys = share(world)
@@ -495,7 +495,7 @@ def an_anchor_that_is_revoked_when_it_arrives_is_released(world):
     expect_usable(world, keys)
 
 
-@sharing_rule("8.5")
+@core_rule("8.5", "shared-lease")
 def a_new_lock_does_not_inherit_an_earlier_promise(world):
     keys = share(world, ttl_ms=40 * SECOND)
     keys += hold_many(world, 1, 40 * SECOND, "k-late")
@@ -505,7 +505,7 @@ def a_new_lock_does_not_inherit_an_earlier_promise(world):
     expect_usable(world, keys)
 
 
-@sharing_rule("8.8")
+@core_rule("8.8", "shared-lease")
 def a_shared_lease_that_has_ended_ignores_its_open_renewal(world):
     for delay_ms in 200, MINUTE:
         world.start(agents=2)
@@ -522,7 +522,7 @@ def a_shared_lease_that_has_ended_ignores_its_open_renewal(world):
         expect(not world.sent("renew-shared", since=began), "it still renews the anchor")
 
 
-@sharing_rule("8.7")
+@revocation_rule("8.7")
 def a_notice_during_a_shared_renewal_is_followed_by_another(world):
     keys = share(world)
     world.await_request("renew-shared")
@@ -545,7 +545,7 @@ def a_move_ends_the_pause_before_a_request_for_notices(world):
     expect(count == 1, f"it has asked the next agent {count} times")
 
 
-@sharing_rule("8.7")
+@core_rule("8.7", "shared-lease")
 def a_notice_for_the_anchor_needs_no_renewal(world):
     for is_revoked in True, False:
         world.start(agents=1)
@@ -623,7 +623,7 @@ def a_notice_for_an_attached_lock_needs_no_renewal(world):
     expect(len(world.table.grants) == len(keys) - 1, "a lock that has stopped stays held")
 
 
-@sharing_rule("8.7", "core-close")
+@core_rule("8.7", "shared-lease", "core-close")
 def a_closed_client_releases_the_anchor_last(world):
     def is_orphaned():
         anchors = [each.anchor for each in world.table.grants.values() if each.anchor]

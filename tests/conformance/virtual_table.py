@@ -65,8 +65,7 @@ class Table:
 
     def agent_of(self, grant):
         """The agent that serves it and sends its notices, or None."""
-        is_kept = grant.anchor is not None and self._world.keeps_attached
-        return grant.anchor.agent if is_kept else grant.agent
+        return (grant.anchor or grant).agent
 
     def take_off(self, grant):
         """A request with its token has taken it off its shared lease."""
@@ -85,7 +84,7 @@ class Table:
     def revoke(self, grant):
         grant.must_release, grant.lease_end = REVOKED, grant.promise_end
         self._watch(grant)
-        if grant.anchor is None or self._world.keeps_attached:
+        if grant.anchor is None or not self._world.notifies_anchor:
             self._notify(grant, "ok", must_release=REVOKED)
         else:
             self._notify(grant.anchor, "unavailable")

@@ -83,8 +83,8 @@ class VirtualWorld:
     def __init__(self, adapter, agents=2, is_judged=True):
         self._adapter, self._is_judged = adapter, is_judged
         self.features, self.trace = adapter.features, None
-        # Whether the agent of an anchor serves its attached locks, which one of 0.11.0 does not.
-        self.keeps_attached = True
+        # Whether the revocation of an attached lock is reported by a notice for its anchor.
+        self.notifies_anchor = False
         self.start(agents)
 
     def start(self, agents):
