@@ -9,7 +9,6 @@ sh_test(
     data = glob(["*.py"]) + [
         ":stubborn_cc",
         "//tests/released:survey.py",
-        "//tests/services/former",
         "//tests/tools/go:go.mod",
         "//tests/tools/go:go_cache.tar",
         "//tools:cachalot",

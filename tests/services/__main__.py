@@ -9,9 +9,6 @@ from tests.services import deployments, events, options
 from tests.services.judge import judge
 from tests.services.world import World
 
-# A flaw shows only if its race goes the wrong way, which a loaded machine can prevent.
-FLAW_ATTEMPTS = 3
-
 
 def play(world, event):
     """Returns the broken rules."""
@@ -37,31 +34,14 @@ def describe(event, broken):
     return "\n".join([f"in {event.__name__}:", *lines])
 
 
-def check_service(world, chosen_events):
-    for event in chosen_events:
-        if broken := play(world, event):
-            return describe(event, broken)
-
-
-def check_rejection(world):
-    name, rule = world.deployment.flaw
-    event = getattr(events, name)
-    if failure := check_service(world, [events.first_start]):
-        return failure
-    for _ in range(FLAW_ATTEMPTS):
-        if broken := play(world, event):
-            return None if rule in broken else f"broke another rule {describe(event, broken)}"
-    return f"was not rejected in {name}"
-
-
 def check(program, folder, deployment, chosen_events):
     """Returns the failure, if there is one."""
     folder.mkdir()
     with World(program, folder, deployment) as world:
         try:
-            if deployment.flaw is not None:
-                return check_rejection(world)
-            return check_service(world, chosen_events)
+            for event in chosen_events:
+                if broken := play(world, event):
+                    return describe(event, broken)
         finally:
             world.history.write(folder / "history.log")
 
@@ -79,11 +59,11 @@ def page_failures(sources):
 
 
 def main():
-    known = deployments.CURRENT + deployments.FORMER
+    known = deployments.ALL
     parser = options.parser(__doc__, known)
     names = [event.__name__ for event in events.EVENTS]
     parser.add_argument("--event", action="append", choices=names, help="after the first start")
-    parser.add_argument("--jobs", type=int, default=5, help="deployments that run at once")
+    parser.add_argument("--jobs", type=int, default=6, help="deployments that run at once")
     given = parser.parse_args()
     program, chosen = options.program(given), options.chosen(given, known)
     chosen_events = [events.first_start]

@@ -95,10 +95,9 @@ class Agents(Cluster):
 class Embedded(Cluster):
     """The replicas are the voters. An agent without a vote joins them for the commands."""
 
-    def __init__(self, program, folder, replicas, uses_tls):
+    def __init__(self, program, folder, replicas):
         binds, pki = [survey.free_address() for _ in replicas], folder / "pki"
-        if uses_tls:
-            issue_certificates(program, pki, ["observer", *(each.name for each in replicas)])
+        issue_certificates(program, pki, ["observer", *(each.name for each in replicas)])
         for replica, bind in zip(replicas, binds):
             replica.environment |= {
                 "NAME": replica.name,
@@ -106,16 +105,13 @@ class Embedded(Cluster):
                 "SEEDS": ",".join(binds),
                 "FOUNDERS": ",".join(each.name for each in replicas),
                 "DATA_DIR": str(folder / replica.name),
+                "TLS_CERT": str(pki / f"{replica.name}.pem"),
+                "TLS_KEY": str(pki / f"{replica.name}.key"),
+                "TLS_CA": str(pki / "ca.pem"),
             }
-            if uses_tls:
-                replica.environment |= {
-                    "TLS_CERT": str(pki / f"{replica.name}.pem"),
-                    "TLS_KEY": str(pki / f"{replica.name}.key"),
-                    "TLS_CA": str(pki / "ca.pem"),
-                }
         self.observer = Agent(
             program, folder, "observer", "--bind", survey.free_address(),
             "--join", ",".join(binds), "--vote", "never", "--state-dir", "",
-            *(certificate_flags(pki, "observer") if uses_tls else []),
+            *certificate_flags(pki, "observer"),
         )
         self.agents = [self.observer]

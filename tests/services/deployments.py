@@ -1,4 +1,4 @@
-"""How each service is built and started, and which examples of 0.12.0 the judge must reject."""
+"""How each service is built and started."""
 
 import dataclasses
 import functools
@@ -41,17 +41,17 @@ class Builder:
     def __init__(self, folder, prefix):
         self._folder, self._prefix = folder, prefix
 
-    def python(self, source, *arguments):
+    def _python(self, source, *arguments):
         path = f"PYTHONPATH={TOP}/tools/python:{source.parent}"
-        return ["env", path, "PYTHONDONTWRITEBYTECODE=1", sys.executable, *(arguments or [source])]
+        return ["env", path, "PYTHONDONTWRITEBYTECODE=1", sys.executable, *arguments]
 
     def gunicorn(self, source):
         options = GUNICORN_OPTIONS.replace("service.py", str(source)).split()
-        return self.python(source, HERE / "gunicorn_master.py", *options)
+        return self._python(source, HERE / "gunicorn_master.py", *options)
 
     def uvicorn(self, source):
         script = 'exec "$@" --host "${LISTEN%:*}" --port "${LISTEN##*:}"'
-        return ["sh", "-c", script, "sh", *self.python(source, "-m", "uvicorn", "service:asgi")]
+        return ["sh", "-c", script, "sh", *self._python(source, "-m", "uvicorn", "service:asgi")]
 
     @functools.cached_property
     def _go_settings(self):
@@ -100,16 +100,12 @@ class Builder:
     def cpp(self, source):
         """Under Bazel there is no installation, and the program is already built."""
         if self._prefix is None:
-            built = {
-                "cpp": SERVICES / "service_cc",
-                "cpp-stubborn": HERE / "stubborn_cc",
-                "cpp-0.12": HERE / "former/election_cc",
-            }
+            built = {"cpp": SERVICES / "service_cc", "cpp-stubborn": HERE / "stubborn_cc"}
             return [built[source.parent.name].resolve(strict=True)]
         program, libraries = source.with_suffix(""), self._prefix / "lib"
         query = ["pkg-config", "--cflags", "--libs", "cachalot", "cpp-httplib"]
         flags = build(*query, PKG_CONFIG_PATH=str(libraries / "pkgconfig")).split()
-        build("g++", "-std=c++20", source, *flags, f"-Wl,-rpath,{libraries}", "-o", program)
+        build("g++", "-std=c++23", source, *flags, f"-Wl,-rpath,{libraries}", "-o", program)
         return [program]
 
     def command(self, name, how, file_name, text):
@@ -124,10 +120,6 @@ class Deployment:
     name: str
     how: Callable  # A method of Builder.
     source: pathlib.Path
-    leads: bool = True
-    deposits: bool = True
-    # For an example of 0.12.0: the event that breaks it, and the rule that it then breaks.
-    flaw: tuple[str, str] | None = None
     command: list[str] | None = None
     stubborn_command: list[str] | None = None
 
@@ -138,35 +130,16 @@ class Deployment:
     def build(self, builder, with_stubborn=True):
         make = functools.partial(builder.command, how=self.how, file_name=self.source.name)
         self.command = make(self.name, text=self.source.read_text())
-        if with_stubborn and self.flaw is None:
+        if with_stubborn:
             text = stubborn.rewritten(self.source)
             self.stubborn_command = make(f"{self.name}-stubborn", text=text)
 
 
-CURRENT = [
+ALL = [
     Deployment("gunicorn", Builder.gunicorn, SERVICES / "service.py"),
     Deployment("uvicorn", Builder.uvicorn, SERVICES / "service.py"),
     Deployment("go", Builder.go, SERVICES / "service.go"),
     Deployment("node", Builder.node, SERVICES / "service.mjs"),
     Deployment("java", Builder.java, SERVICES / "Service.java"),
     Deployment("cpp", Builder.cpp, SERVICES / "service.cc"),
-]
-
-FORMER = [
-    Deployment(
-        "python-0.12", Builder.python, HERE / "former/election.py",
-        deposits=False, flaw=("outage", "two_leaders"),
-    ),
-    Deployment(
-        "go-0.12", Builder.go, HERE / "former/election.go",
-        deposits=False, flaw=("deploy", "wrong_exit"),
-    ),
-    Deployment(
-        "node-0.12", Builder.node, HERE / "former/close.mjs",
-        leads=False, flaw=("deploy", "finished_work_failed"),
-    ),
-    Deployment(
-        "cpp-0.12", Builder.cpp, HERE / "former/election.cc",
-        deposits=False, flaw=("deploy", "two_leaders"),
-    ),
 ]

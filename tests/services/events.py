@@ -56,17 +56,14 @@ def restart_during_request(world, replica):
 
 
 def leader_last(world):
-    leader = world.await_leader(ticks=1).replica if world.deployment.leads else None
+    leader = world.await_leader(ticks=1).replica
     return sorted(world.replicas, key=lambda replica: replica.name == leader)
 
 
 def deploy(world):
     """Each replica gets SIGTERM while the store holds the write of one of its requests."""
     for replica in reversed(leader_last(world)):
-        if world.deployment.deposits:
-            await_true("a request under way", lambda: restart_during_request(world, replica))
-        else:
-            restart(world, replica, signal.SIGTERM)
+        await_true("a request under way", lambda: restart_during_request(world, replica))
 
 
 def deploy_during_wait(world):

@@ -28,13 +28,13 @@ def measure(world):
 
 
 def main():
-    parser = options.parser(__doc__, deployments.CURRENT)
+    parser = options.parser(__doc__, deployments.ALL)
     parser.add_argument("--deploys", type=int, default=10)
     given = parser.parse_args()
     program, slowest = options.program(given), 0
     with options.working_folder() as folder:
         builder = deployments.Builder(folder / "build", given.prefix)
-        for deployment in options.chosen(given, deployments.CURRENT):
+        for deployment in options.chosen(given, deployments.ALL):
             deployment.build(builder, with_stubborn=False)
             (folder / deployment.name).mkdir()
             with World(program, folder / deployment.name, deployment, only_tls=True) as world:

@@ -21,8 +21,7 @@ class World(contextlib.ExitStack):
         self.replicas = [Replica(name, folder, self.history) for name in ["r1", "r2", "r3"]]
         self._numbers = itertools.count(1)
         if deployment.is_embedded:
-            uses_tls = deployment.flaw is None  # The example of 0.12.0 takes no certificates.
-            self.cluster = clusters.Embedded(program, folder, self.replicas, uses_tls)
+            self.cluster = clusters.Embedded(program, folder, self.replicas)
         else:
             self.cluster = clusters.Agents(program, folder, self.replicas, only_tls)
         # An exit that precedes a tick is thereby recorded before it.
@@ -70,7 +69,7 @@ class World(contextlib.ExitStack):
             self.deposit(replica, "shared" if next(turns) % 2 else self.new_account())
 
         with contextlib.ExitStack() as callers:
-            for replica in self.replicas if self.deployment.deposits else []:
+            for replica in self.replicas:
                 action = functools.partial(call, replica, itertools.count())
                 callers.enter_context(repeated(action, 0.2))
             yield
@@ -84,8 +83,7 @@ class World(contextlib.ExitStack):
                 return True
             time.sleep(0.2)
 
-        if self.deployment.deposits:
-            await_true(f"the answer {status or 'to a deposit'} from {replica.name}", answers)
+        await_true(f"the answer {status or 'to a deposit'} from {replica.name}", answers)
 
     def await_leader(self, above=0, ticks=3):
         """Waits for further accepted ticks with a token above `above`, and returns the last."""
@@ -110,8 +108,7 @@ class World(contextlib.ExitStack):
         self.await_cluster()
         for replica in self.replicas:
             self.await_answer(replica, 200)
-        if self.deployment.leads:
-            self.await_leader()
+        self.await_leader()
 
     def replica(self, name):
         return next(each for each in self.replicas if each.name == name)

@@ -29,7 +29,6 @@ sh_test(
     args = ["--lint"],
     data = glob(["**/*.go"]) + [
         "go.mod",
-        "//tests/services/former:election.go",
         "//tools/dev/benchmark:load",
         "//tools/examples/service:sources",
     ],

@@ -15,8 +15,8 @@ export GOENV=off GOFLAGS=-buildvcs=false GOPROXY=off TMPDIR="${scratch}"
 
 # For the second stage.
 if [[ "${1:-}" == --lint ]]; then
-  services=(tools/examples/service/service.go tests/services/former/election.go)
-  unformatted="$(gofmt -l tools/go tools/dev/benchmark/load tests/tools/go "${services[@]}")"
+  service=tools/examples/service/service.go
+  unformatted="$(gofmt -l tools/go tools/dev/benchmark/load tests/tools/go "${service}")"
   if [[ -n "${unformatted}" ]]; then
     echo "Run gofmt -w on: ${unformatted}"
     exit 1
@@ -24,9 +24,7 @@ if [[ "${1:-}" == --lint ]]; then
   (cd tools/dev/benchmark/load && go vet .)
   cd tests/tools/go
   go vet example.com/cachalot/...
-  for service in "${services[@]}"; do
-    go vet "../../../${service}"
-  done
+  go vet "../../../${service}"
   for system in darwin windows; do
     GOOS="${system}" go vet example.com/cachalot example.com/cachalot/examples/...
   done
