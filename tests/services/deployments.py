@@ -76,7 +76,7 @@ class Builder:
         if (modules := TOP / "tools/node/node_modules").exists():
             (package / "node_modules").symlink_to(modules)
         build(
-            "node", package / "prepare.js", npm_config_cache=str(self._folder / "npm"),
+            "npm", "run", "prepare", folder=package, npm_config_cache=str(self._folder / "npm"),
             # Debian's authorities, which other builds of Node.js do not read.
             NODE_EXTRA_CA_CERTS="/etc/ssl/certs/ca-certificates.crt",
         )

@@ -1,14 +1,10 @@
 # The npm package. Bazel only hands its files to npm.
 filegroup(
     name = "node",
-    srcs = glob([
-        "src/**/*.mts",
-        "src/**/*.ts",
-    ]) + [
+    srcs = glob(["src/**/*.ts"]) + [
         "eslint.config.js",
         "package.json",
         "package-lock.json",
-        "prepare.js",
         "tsconfig.json",
     ],
     visibility = [

@@ -1,7 +1,8 @@
-const typescript = require("typescript-eslint");
+import { defineConfig } from "eslint/config";
+import typescript from "typescript-eslint";
 
-module.exports = typescript.config(
-  ...typescript.configs.recommended,
+export default defineConfig(
+  typescript.configs.recommended,
   { rules: { eqeqeq: "error", "max-len": ["error", 100] } },
   {
     files: ["**/*.mjs"],
@@ -13,7 +14,7 @@ module.exports = typescript.config(
     rules: { "no-undef": "error" },
   },
   {
-    files: ["src/**/*.{ts,mts}"],
+    files: ["src/**/*.ts"],
     languageOptions: { parserOptions: { projectService: true } },
     rules: {
       "@typescript-eslint/no-floating-promises": "error",

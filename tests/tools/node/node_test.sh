@@ -77,7 +77,7 @@ awk '/^```/ { file = $0 == "```ts" ? "example" ++count ".mts" : ""; next } file 
   "$top"/tools/docs/{guide-node,node}.md
 printf '%s\n' 'import { Cluster } from "cachalot/testing";' \
   'new Cluster().withLock("key", {}, (lock) => console.log(lock.key));' >required.cts
-"$work/package/node_modules/.bin/tsc" --strict --target es2022 --lib es2022 --module nodenext \
+"$work/package/node_modules/.bin/tsc" --strict --target esnext --lib esnext --module nodenext \
   --skipLibCheck --typeRoots "$work/package/node_modules/@types" --types node ./*.mts required.cts
 wait "$lint"
 # Deleting thousands of files is slow, so it runs beside the tests.

@@ -7,13 +7,6 @@ import type { Session } from "./session.js";
 import { LiveSignal } from "./signals.js";
 import { writeTicket } from "./ticket.js";
 
-// As in @types/node, so that a user needs no newer `lib`.
-declare global {
-  interface SymbolConstructor {
-    readonly asyncDispose: unique symbol;
-  }
-}
-
 export interface Lock {
   readonly key: string;
   /** The fencing token, which rises with every grant. */

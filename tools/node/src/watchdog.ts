@@ -9,15 +9,15 @@ import { timeOfDay } from "./transport/clock.js";
 // Ends the process from its main thread with code 70 (EX_SOFTWARE), and runs no exit listener.
 //
 // Node's own exit ends the watchdog's thread, and then waits for open file and DNS requests, which
-// may be why the work hangs. execve waits for nothing. Where that is missing, as before Node.js
-// 22.15, SIGKILL takes the place of the exit if such a request is open.
+// may be why the work hangs. execve waits for nothing. Without a shell, or where execve is
+// forbidden, SIGKILL takes the place of the exit if such a request is open.
 const EXIT = `
 try {
-  if (process.execve && process.getBuiltinModule("fs").existsSync("/bin/sh")) {
+  if (process.getBuiltinModule("fs").existsSync("/bin/sh")) {
     process.execve("/bin/sh", ["sh", "-c", "exit 70"], {});
   }
 } catch {}
-if (/FSReq|CloseReq|InfoReq/.test(process.getActiveResourcesInfo?.())) {
+if (/FSReq|CloseReq|InfoReq/.test(process.getActiveResourcesInfo())) {
   process.kill(process.pid, "SIGKILL");
 }
 process.reallyExit(70);
@@ -146,7 +146,7 @@ export class Watchdog {
 const say = (why: string): string => `cachalot: ${why}, so lead() ends the process`;
 
 function startThread(): Thread {
-  const workerData = { isRestricted: Boolean((process as { permission?: unknown }).permission) };
+  const workerData = { isRestricted: Boolean(process.permission) };
   // The process's flags and NODE_OPTIONS could preload code, or make the program an ES module.
   const worker = new Worker(PROGRAM, { eval: true, execArgv: [], env: {}, workerData });
   const onError = (error: Error): void => {
