@@ -14,8 +14,8 @@ export const aborted = async (signal) => signal.aborted || once(signal, "abort")
 
 /** A promise with its own `open`. */
 export function gate() {
-  let open;
-  return Object.assign(new Promise((resolve) => { open = resolve; }), { open });
+  const { promise, resolve } = Promise.withResolvers();
+  return Object.assign(promise, { open: resolve });
 }
 
 /** Runs the body with two clients, and with the process's warnings since its start. */

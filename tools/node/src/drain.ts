@@ -6,8 +6,8 @@ const REPORT_INTERVAL_MS = 2000;
 
 /** Lets holders finish, and closes the session. Returns the keys that were held at the timeout. */
 export async function drain(session: Session, timeoutMs: number): Promise<string[]> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise((resolve) => { timer = setTimeout(resolve, timeoutMs); });
+  const timeout = Promise.withResolvers<void>();
+  const timer = setTimeout(timeout.resolve, timeoutMs);
   let reminder: NodeJS.Timeout | undefined;
   const remind = (): void => {
     const awaited = session.unconfirmedReleases();
@@ -16,7 +16,7 @@ export async function drain(session: Session, timeoutMs: number): Promise<string
   };
   reminder = setTimeout(remind, REPORT_INTERVAL_MS);
   session.beginDrain();
-  await Promise.race([closeAfterHolders(session), timeout]);
+  await Promise.race([closeAfterHolders(session), timeout.promise]);
   clearTimeout(timer);
   clearTimeout(reminder);
   const keys = session.heldKeys();

@@ -23,16 +23,15 @@ export async function lead(
   const causes = options.signal ? [session.ending, options.signal] : [session.ending];
   if (causes.some(({ aborted }) => aborted)) return;
   const shutdown = new AbortController();
-  const unsubscribers = causes.map((cause) =>
-    onAbort(cause, () => shutdown.abort(cause.reason || undefined)));
+  using cleanUp = new DisposableStack();
+  // Not AbortSignal.any, which would pass on a reason such as null.
+  for (const cause of causes) {
+    cleanUp.defer(onAbort(cause, () => shutdown.abort(cause.reason || undefined)));
+  }
   const running = new Candidate(session, claim, options, work, shutdown.signal).run();
   session.candidates.add(running);
-  try {
-    await running;
-  } finally {
-    session.candidates.delete(running);
-    for (const unsubscribe of unsubscribers) unsubscribe();
-  }
+  cleanUp.defer(() => session.candidates.delete(running));
+  await running;
 }
 
 class Candidate {
@@ -43,21 +42,18 @@ class Candidate {
   ) {}
 
   async run(): Promise<void> {
-    const reaction = this.options.onOverrun ?? await Watchdog.start();
-    try {
-      while (!this.shutdown.aborted) {
-        const lease = await this.campaign();
-        if (!lease) continue;
-        const hold = new Hold(this.session, lease, this.claim);
-        this.session.scope(lease);
-        try {
-          if (await this.serve(hold, new Term(this.session, lease, this.shutdown, reaction))) break;
-        } finally {
-          await this.session.release(lease);
-        }
+    using cleanUp = new DisposableStack();
+    const reaction = this.options.onOverrun ?? cleanUp.use(await Watchdog.start());
+    while (!this.shutdown.aborted) {
+      const lease = await this.campaign();
+      if (!lease) continue;
+      const hold = new Hold(this.session, lease, this.claim);
+      this.session.scope(lease);
+      try {
+        if (await this.serve(hold, new Term(this.session, lease, this.shutdown, reaction))) break;
+      } finally {
+        await this.session.release(lease);
       }
-    } finally {
-      if (reaction instanceof Watchdog) reaction.close();
     }
   }
 
@@ -107,14 +103,10 @@ function isCancellation(error: unknown, stop: AbortSignal): boolean {
     || (error instanceof CachalotError && ["cancelled", "closed"].includes(error.code));
 }
 
-function pause(durationMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer);
-      unsubscribe();
-      resolve();
-    };
-    const timer = setTimeout(end, durationMs);
-    const unsubscribe = onAbort(signal, end);
-  });
+async function pause(durationMs: number, signal: AbortSignal): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  using cleanUp = new DisposableStack();
+  cleanUp.adopt(setTimeout(resolve, durationMs), clearTimeout);
+  cleanUp.defer(onAbort(signal, resolve));
+  await promise;
 }

@@ -100,7 +100,7 @@ const range = (min: number, max: number, whole = false): Check => (value, name) 
 
 export const text = (min: number, max: number): Check =>
   must(`a well-formed string of ${min} to ${max} bytes`, (value) => typeof value === "string"
-    && !/\p{Cs}/u.test(value) && value.length >= min && Buffer.byteLength(value) <= max);
+    && value.isWellFormed() && value.length >= min && Buffer.byteLength(value) <= max);
 
 export function checkOptions(options: unknown, checks: Record<string, Check>): void {
   must("an object", (value) => typeof value === "object" && value !== null)(options, "options");

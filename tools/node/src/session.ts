@@ -111,7 +111,7 @@ export class Session {
   }
 
   unconfirmedReleases(): string[] {
-    return [...new Set([...this.releases.values()].map(({ key }) => key))].sort();
+    return [...new Set(this.releases.values().map(({ key }) => key))].sort();
   }
 
   /** The keys whose release has no confirmation, in order. Each release is reported once. */
@@ -163,7 +163,7 @@ export class Session {
   /** The keys of the locks that the application has not released, in order. */
   heldKeys(): string[] {
     if (this.driver.failure) return [];
-    const leases = [...this.core.leases.byToken.values()].filter((lease) => lease.isConfirmed);
+    const leases = this.core.leases.byToken.values().filter((lease) => lease.isConfirmed);
     return [...new Set(leases.map(({ key }) => key))].sort();
   }
 
@@ -182,7 +182,7 @@ export class Session {
     const { calls, leases } = this.core;
     if (this.driver.failure || this.driver.isStopped) return true;
     return leases.byToken.size === 0
-      && [...calls.open].every(({ request }) => request.effect === "none");
+      && calls.open.values().every(({ request }) => request.effect === "none");
   }
 
   /** Ends all waits and each `lead`, and refuses new ones. Locks are not affected. */

@@ -17,7 +17,7 @@ export class Term {
   private isInDanger = false;
   private timer?: NodeJS.Timeout;
   private guarded?: { deadline: number; isLost: boolean };
-  private unsubscribers: (() => void)[] = [];
+  private readonly subscriptions = new DisposableStack();
 
   constructor(
     private readonly session: Session, private readonly lease: Lease,
@@ -32,7 +32,8 @@ export class Term {
     this.state = "working";
     // Deferred, so that the application's listeners never run inside the core.
     this.lease.onChange = () => void Promise.resolve().then(update);
-    this.unsubscribers = [onAbort(this.shutdown, update), this.session.observe(() => this.guard())];
+    this.subscriptions.defer(onAbort(this.shutdown, update));
+    this.subscriptions.defer(this.session.observe(() => this.guard()));
     this.guard();
     this.review();
     return true;
@@ -45,7 +46,7 @@ export class Term {
     this.state = "ended";
     this.session.endDanger(this.lease);
     clearTimeout(this.timer);
-    for (const unsubscribe of this.unsubscribers) unsubscribe();
+    this.subscriptions.dispose();
     if (this.reaction instanceof Watchdog) this.reaction.disarm();
     this.live.update();
     return reason;

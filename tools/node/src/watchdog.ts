@@ -107,7 +107,7 @@ export class Watchdog {
       await watchdog.thread.ready;
       return watchdog;
     } catch (cause) {
-      watchdog?.close();
+      watchdog?.[Symbol.dispose]();
       throw new CachalotError("configuration", "lead() cannot start the thread that ends the "
         + `process at an overrun (${String(cause)}); allow worker threads, or pass onOverrun`,
       "refused", { cause });
@@ -136,7 +136,7 @@ export class Watchdog {
     runInThisContext(EXIT);
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     if (--this.thread.users > 0) return;
     if (current === this.thread) current = undefined;
     void this.thread.worker.terminate();

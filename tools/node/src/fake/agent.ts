@@ -105,7 +105,7 @@ export class FakeAgent implements Agent {
       cursor: String(this.table.events.length),
     }),
     "locks": ({ prefix }) => {
-      const keys = [...this.table.entries.keys()].filter((key) => key.startsWith(prefix));
+      const keys = this.table.entries.keys().filter((key) => key.startsWith(prefix));
       return ok({ locks: sortedKeys(keys).flatMap((key) => this.rows(key)), more: false });
     },
     "events": (request, respond, id) => {

@@ -69,7 +69,7 @@ export class RemoteAgent implements Agent {
 
   private remember(found: string[]): string[] {
     // A name server may change their order each time.
-    if ([...found].sort().join() !== [...this.addresses].sort().join()) this.addresses = found;
+    if (found.toSorted().join() !== this.addresses.toSorted().join()) this.addresses = found;
     return this.addresses;
   }
 }
