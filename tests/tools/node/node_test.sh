@@ -1,31 +1,8 @@
 #!/bin/bash
-# Builds, packs and installs the Node.js client, and tests the installed package.
-# Run it from the top of the tree, with $CACHALOT_PROGRAM naming the cachalot binary.
+# Lints, packs and installs the Node.js client, and runs the tests that need no short lease.
 set -euo pipefail
-
-top=$PWD
-program=$(realpath "${CACHALOT_PROGRAM:?must name the cachalot binary}")
-work=$(mktemp -d "${TEST_TMPDIR:-/tmp}/node.XXXXXX")
-# The path of a socket has at most 107 bytes, which $TEST_TMPDIR can exceed.
-sockets=$(mktemp -d /tmp/node-socket.XXXXXX)
-agent=
-clean_up() {
-  [[ -z $agent ]] || kill "$agent" || true
-  wait
-  rm -rf "$work" "$sockets"
-}
-trap clean_up EXIT
-
-export HOME=$work/home npm_config_cache=$work/cache PYTHONDONTWRITEBYTECODE=1
-export npm_config_audit=false npm_config_fund=false npm_config_update_notifier=false
-# Debian's authorities, which other builds of Node.js do not read.
-export NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt
-unset "${!CACHALOT_@}"
-mkdir "$HOME"
-
-suite() {
-  (cd "$top" && /usr/bin/python3 -m tests.conformance.suite "$@")
-}
+# shellcheck source=tests/tools/node/setup.sh
+source tests/tools/node/setup.sh
 
 # mutant RULE FILE OLD NEW: with OLD replaced in the installed core, the suite must report RULE.
 mutant() {
@@ -48,17 +25,10 @@ mutant() {
   fi
 }
 
-"$program" agent --bind 127.0.0.1:0 --bootstrap --state-dir "" --socket "$sockets/agent.sock" \
-  >"$work/agent.log" &
-agent=$!
-
 echo "== install from a clean folder, lint and pack"
-cp -rL tools/node "$work/package"
-rm -rf "$work/package/node_modules" "$work/package/dist"
 cp -rL tests/tools/node "$work/package/tests"
 cp -L tests/e2e/clients/node/*.ts "$work/package/tests"
 cp -L tools/examples/service/service.mjs "$work/package/tests"
-cp -rL tests/tools/node "$work/project"
 mkdir "$work/linked"
 cd "$work/linked"
 echo '{}' >package.json
@@ -67,12 +37,9 @@ node -e 'require("cachalot").connect.name'
 cd "$work/package"
 node_modules/.bin/eslint --max-warnings 0 src tests &
 lint=$!
-npm pack --silent --pack-destination "$work"
+install_package
 
-echo "== install, and run the manual's examples as modules and as CommonJS"
-cd "$work/project"
-echo '{"private": true}' >package.json
-npm install --offline "$work"/cachalot-*.tgz
+echo "== run the manual's examples as modules and as CommonJS"
 awk '/^```/ { file = $0 == "```ts" ? "example" ++count ".mts" : ""; next } file { print >file }' \
   "$top"/tools/docs/{guide-node,node}.md
 printf '%s\n' 'import { Cluster } from "cachalot/testing";' \
@@ -82,7 +49,7 @@ printf '%s\n' 'import { Cluster } from "cachalot/testing";' \
 wait "$lint"
 # Deleting thousands of files is slow, so it runs beside the tests.
 rm -rf "$work/package" "$work/cache" &
-export CACHALOT_AGENT=$sockets/agent.sock
+export CACHALOT_AGENT=$socket
 for example in example*.mjs; do
   if grep -q SIGTERM "$example"; then
     # A leader runs until its signal, which follows its first line.
@@ -110,31 +77,13 @@ timeout 120 node virtual_test.mjs
 echo "== test double"
 timeout 120 node double_test.mjs
 
-echo "== withLock"
-CACHALOT_AGENT=$sockets/agent.sock timeout 120 node with_lock_test.mjs
-
-echo "== failures"
-CACHALOT_AGENT=$sockets/agent.sock timeout 120 node failure_test.mjs
-
-for name in log drain lead overrun; do
-  echo "== $name"
-  CACHALOT_AGENT=$sockets/agent.sock timeout 180 node "${name}_test.mjs"
-done
-
 echo "== bundles"
 npm install --silent --ignore-scripts --prefix "$work/bundler" esbuild@0.28.2
 ESBUILD=$work/bundler/node_modules/.bin/esbuild timeout 120 node bundle_test.mjs
 
-echo "== connect"
-CACHALOT_PROGRAM=$program timeout 120 node connect_test.mjs
-
-echo "== conformance"
-suite --cachalot "$program" -- node "$PWD/adapter.mjs"
-suite --double -- node "$PWD/adapter.mjs" --double
+echo "== conformance of the core"
 suite --core --reference "tests/conformance/adapters/cpp/adapter --core" \
   -- node "$PWD/core_adapter.mjs"
-(cd "$top" && CACHALOT_PROGRAM=$program /usr/bin/python3 -m tests.conformance.clients_test defaults Node.js \
-  node "$work/project/adapter.mjs")
 
 echo "== mutants"
 mutant 1.1 leases.js 'lease.extend(now, sentAt, validMs)' 'lease.extend(now, now, validMs)'
