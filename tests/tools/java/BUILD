@@ -16,7 +16,8 @@ load("//tests:stages.bzl", "ALONE", "SECOND_STAGE")
     tags = SECOND_STAGE + (ALONE if part == "conformance" else []),
 ) for part, data in [
     ("api", []),
-    ("conformance", [
+    ("conformance", ["//tests/conformance:suite"]),
+    ("core", [
         "//tests/conformance:suite",
         "//tests/conformance/adapters/cpp:adapter",
     ]),

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Builds the Java client, and runs one part of its tests on the jar: lint, api, maven or conformance.
+# Builds the Java client, and runs one part of its tests on the jar: lint, api, maven, core or
+# conformance.
 # Run it from the top of the tree, with $CACHALOT_PROGRAM naming the cachalot binary.
 set -euo pipefail
 
@@ -106,11 +107,16 @@ EOF
     grep '^writing with the fencing token [0-9]'
 }
 
+test_core() {
+  compile "$jar" "$here/adapters"
+  /usr/bin/python3 -m tests.conformance.suite --core \
+    --reference "tests/conformance/adapters/cpp/adapter --core" \
+    -- "${java[@]}" -cp "$jar:$work/classes" CoreAdapter
+}
+
 test_conformance() {
   local -a run=("${java[@]}" -cp "$jar:$work/classes") suite=(/usr/bin/python3 -m tests.conformance.suite)
   compile "$jar" "$here/adapters"
-  "${suite[@]}" --core --reference "tests/conformance/adapters/cpp/adapter --core" \
-    -- "${run[@]}" CoreAdapter
   "${suite[@]}" --double -- "${run[@]}" Adapter --double
   "${suite[@]}" --cachalot "$program" -- "${run[@]}" Adapter
   CACHALOT_PROGRAM=$program /usr/bin/python3 -m tests.conformance.clients_test defaults Java "${run[@]}" Adapter
