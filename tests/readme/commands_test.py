@@ -169,7 +169,7 @@ def jobs_survive_a_rolling_restart():
         lock for lock in holders(first).values() if lock["waiters"] == 2])[0]
     for machine in machines:
         machine.run(script("guide-cluster", "systemctl restart"))
-    first.run(script("former-releases", "upgrade hold"))
+    first.run(script("upgrades", "upgrade hold"))
     assert holders(first)["cron/backup"]["token"] == lock["token"]
 
 
