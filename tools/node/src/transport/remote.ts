@@ -1,4 +1,5 @@
-import { lookup } from "node:dns/promises";
+// Not by name, which would miss a later replacement of `lookup`.
+import dns from "node:dns/promises";
 import { once } from "node:events";
 import { isIP, type Socket } from "node:net";
 import { connect } from "node:tls";
@@ -62,7 +63,7 @@ export class RemoteAgent implements Agent {
   }
 
   private resolve(): Promise<string[]> {
-    return this.lookup ??= lookup(this.host, { all: true })
+    return this.lookup ??= dns.lookup(this.host, { all: true })
       .then((found) => this.remember(found.map(({ address }) => address)))
       .finally(() => { this.lookup = undefined; });
   }
