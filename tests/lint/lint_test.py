@@ -22,7 +22,7 @@ MYPY = ["env", "MYPYPATH=tools/python", "/usr/bin/python3", "-m", "mypy", "--str
 MYPY += ["--follow-imports=silent", "--explicit-package-bases", "--cache-dir=/dev/null"]
 SHELLCHECK = ["shellcheck"]
 GO_MODULES = ("tools/go/", "tools/dev/benchmark/load/", "tests/tools/go/")
-GO_SERVICES = ["tests/services/former/election.go", "tools/examples/service/service.go"]
+GO_SERVICES = ["tools/examples/service/service.go"]
 JAVA_FOLDERS = (
     "tools/java/", "tools/dev/benchmark/load/", "tools/examples/service/", "tests/tools/java/"
 )

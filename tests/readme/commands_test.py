@@ -37,7 +37,6 @@ STAND_INS = {
     "systemctl": "There is no systemd. The stand-in runs and stops the unit's ExecStart.",
     "tools/bazel": "Bazel cannot run in a test. The stand-in checks that the target exists.",
     "tests/slow.sh": "It runs Bazel.",
-    "tools/release/build_arm64.sh": "It runs Bazel.",
     "docker": "There is no engine. The stand-in runs the container's command on the machine.",
     "kubectl": "There is no cluster. The stand-in runs what follows `exec`, beside a real agent.",
 }
@@ -49,7 +48,6 @@ NOT_RUN = [
     ("installation", "--prefix=/usr/local", "tools/bazel"),
     ("installation", "cachalot-conda", "tools/bazel"),
     ("guide", "//tools:release", "tools/bazel"),
-    ("installation", "build_arm64.sh", "tools/release/build_arm64.sh"),
     ("installation", "docker compose up", "docker"),
     ("kubernetes", "docker push", "docker"),
     ("kubernetes", "kubectl apply", "kubectl"),
@@ -93,8 +91,7 @@ def checkouts(*names):
     """Machines whose home directory looks like a checkout."""
     machines = network(*names)
     for machine in machines:
-        machine.run(f"mkdir -p tools/{{install,release}} tests; ln -s {PREFIX}/bin/bazel tools; "
-                    f"ln -s {PREFIX}/bin/build_arm64.sh tools/release; "
+        machine.run(f"mkdir -p tools/install tests; ln -s {PREFIX}/bin/bazel tools; "
                     f"ln -s {PREFIX}/bin/slow.sh tests")
     return machines
 

@@ -71,7 +71,6 @@ build_npm_package() (
   quietly npm run prepare
   # npm warns everybody who installs a package that has the script `prepare`.
   quietly npm pkg delete scripts
-  rm prepare.js
   quietly npm pack --pack-destination "${built}"
 )
 
