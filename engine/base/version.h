@@ -7,7 +7,7 @@ namespace cachalot {
 
 // Of the library and its programs. Processes work together if their wire
 // versions, kProtocolVersion of engine/wire/codec.h, are the same.
-inline constexpr char kVersion[] = "0.13.0";
+inline constexpr char kVersion[] = "0.14.0";
 
 }  // namespace cachalot
 

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>cachalot</groupId>
   <artifactId>cachalot</artifactId>
-  <version>0.13.0</version>
+  <version>0.14.0</version>
   <name>Cachalot</name>
   <description>Distributed locks with fencing tokens, through Cachalot agents</description>
   <properties>

@@ -78,7 +78,7 @@ __all__ = [
     "version",
 ]
 
-__version__ = "0.13.0"
+__version__ = "0.14.0"
 
 if TYPE_CHECKING:
     version: str
