@@ -17,15 +17,16 @@ def tidy(files, scratch):
     text = unit.read_text() + "".join(f'#include "{header}"\n' for header in headers)
     unit.write_text(text)
 
-    command = ["clang-tidy", "--quiet", "--config-file=.clang-tidy", str(unit)]
+    command = ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", str(unit)]
     command.append("--header-filter=(%s)$" % "|".join(map(re.escape, headers or ["none"])))
     if any(source.endswith("_test.cc") for source in sources):
         # The analyzer takes seconds for each test, on paths through GoogleTest's macros.
         command.append("--checks=-clang-analyzer-*")
-    command += ["--", "-std=c++2b", "-iquote", "."]
+    command += ["--", "-std=c++23", "-iquote", "."]
+    # Alone, clang would take Debian's older libstdc++.
+    libgcc = subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True)
+    command.append(f"--gcc-install-dir={pathlib.Path(libgcc).parent}")
     command += ["-isystem", "io/include", "-isystem", "tools/simulation"]  # the public headers
-    # Skips the bodies of templates that nothing instantiates, which are the libraries'.
-    command.append("-fdelayed-template-parsing")
     # With the default of 225,000, the analyzer spends minutes on paths through libraries.
     command += ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=5000"]
     result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
