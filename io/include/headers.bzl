@@ -72,16 +72,3 @@ def file_name(label):
 # As embedders include them.
 PUBLIC_HEADERS = ["cachalot/" + file_name(header) for header in IO_HEADERS] + \
                  ["cachalot/engine/" + file_name(header) for header in ENGINE_HEADERS]
-
-def forwarding_headers(name, headers):
-    """For each header, one of the same name in this package that includes it."""
-    native.genrule(
-        name = name,
-        outs = [file_name(header) for header in headers],
-        cmd = "\n".join([
-            "echo '#include \"%s\"' > $(RULEDIR)/%s" %
-            (header[2:].replace(":", "/"), file_name(header))
-            for header in headers
-        ]),
-        visibility = ["//io:__pkg__"],
-    )

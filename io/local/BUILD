@@ -30,15 +30,3 @@ room(
         "@openssl//:crypto",
     ],
 )
-
-# The labels that 0.9.0 made public.
-[alias(
-    name = name,
-    actual = ":local",
-    visibility = ["//visibility:public"],
-) for name in [
-    "access_rules",
-    "client",
-    "path",
-    "protocol",
-]]
