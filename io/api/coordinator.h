@@ -89,16 +89,6 @@ class Coordinator : public AsyncCoordinator {
   absl::Status Renew(TextView key, TimeSpan ttl, FencingToken token);
   absl::Status Release(TextView key, TextView owner);
   absl::Status Release(TextView key, FencingToken token);
-  // These two always fail, because a key does not identify the holder.
-  [[deprecated("keep the result of Lock(), and call its Renew()")]] absl::Status
-  Renew(TextView key, TimeSpan ttl) {
-    return Renew(key, ttl, "");
-  }
-  [[deprecated(
-      "keep the result of Lock(), and call its Release()")]] absl::Status
-  Release(TextView key) {
-    return Release(key, "");
-  }
   absl::StatusOr<std::vector<LockInfo>> GetLocks(TextView prefix = "");
   absl::StatusOr<std::vector<LockInfo>> FindLocks(LockFilter filter);
   absl::StatusOr<LockState> Get(TextView key, GetOptions options = {});

@@ -102,11 +102,6 @@ TEST_F(OwnershipTest, AKeyAloneIsNoProof) {
   ExpectAskedForProof(member_->Release("pool", FencingToken()));
   ExpectAskedForProof(member_->Renew("pool", LongTtl(), ""));
   ExpectAskedForProof(member_->Renew("pool", LongTtl(), FencingToken()));
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-  ExpectAskedForProof(member_->Renew("pool", LongTtl()));
-  ExpectAskedForProof(member_->Release("nobody's"));
-#pragma GCC diagnostic pop
   EXPECT_EQ(winner.state(), Belief::kHeld);
   EXPECT_THAT(changes.all(), IsEmpty());
 }
