@@ -88,9 +88,6 @@ class [[nodiscard]] Awaitable {
 
 // The calls of a coordinator as coroutines want them: see AsyncCoordinator for
 // what they do, and for their errors. Thread-safe.
-//
-// Options must have a name: g++ 12 destroys some objects twice that are made
-// within `co_await ...`, among them those of braces and of default arguments.
 class AwaitingCoordinator {
  public:
   // `coordinator` is not owned, and outlives all waits.
@@ -98,30 +95,8 @@ class AwaitingCoordinator {
                                Executor executor = nullptr)
       : coordinator_(coordinator), executor_(std::move(executor)) {}
 
-  Awaitable<absl::StatusOr<HeldLock>> Lock(TextView key, TimeSpan ttl) const {
-    return Take(key, ttl, LockOptions());
-  }
   Awaitable<absl::StatusOr<HeldLock>> Lock(TextView key, TimeSpan ttl,
-                                           const LockOptions& options) const {
-    return Take(key, ttl, options);
-  }
-  Awaitable<absl::StatusOr<HeldLock>> Lock(
-      TextView key, TimeSpan ttl, LockOptions&& options) const = delete;
-
-  // `lock` outlives the wait.
-  Awaitable<absl::Status> Renew(HeldLock& lock, TimeSpan ttl) const {
-    return Awaitable<absl::Status>(
-        [&lock, ttl](auto done) { lock.RenewAsync(ttl, std::move(done)); },
-        executor_);
-  }
-  Awaitable<absl::Status> Release(HeldLock& lock) const {
-    return Awaitable<absl::Status>(
-        [&lock](auto done) { lock.ReleaseAsync(std::move(done)); }, executor_);
-  }
-
- private:
-  Awaitable<absl::StatusOr<HeldLock>> Take(TextView key, TimeSpan ttl,
-                                           LockOptions options) const {
+                                           LockOptions options = {}) const {
     std::stop_source abandon;
     const std::stop_token callers =
         std::exchange(options.stop, abandon.get_token());
@@ -143,6 +118,18 @@ class AwaitingCoordinator {
         executor_, abandon);
   }
 
+  // `lock` outlives the wait.
+  Awaitable<absl::Status> Renew(HeldLock& lock, TimeSpan ttl) const {
+    return Awaitable<absl::Status>(
+        [&lock, ttl](auto done) { lock.RenewAsync(ttl, std::move(done)); },
+        executor_);
+  }
+  Awaitable<absl::Status> Release(HeldLock& lock) const {
+    return Awaitable<absl::Status>(
+        [&lock](auto done) { lock.ReleaseAsync(std::move(done)); }, executor_);
+  }
+
+ private:
   AsyncCoordinator* coordinator_;
   Executor executor_;
 };

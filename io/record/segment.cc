@@ -56,7 +56,6 @@ absl::StatusOr<std::vector<uint64_t>> ListSegments(
 
 std::string BlockHead::Encode() const {
   ByteWriter bytes;
-  bytes.Reserve(64);  // g++ 12 otherwise warns, wrongly, of an overflow
   bytes.Sized(absl::string_view(kVersion));
   bytes.Number(process, 8);
   bytes.Number(first_step, 8);

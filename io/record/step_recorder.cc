@@ -326,13 +326,7 @@ absl::StatusOr<std::unique_ptr<StepRecorder>> StepRecorder::Create(
   return recorder;
 }
 
-void StepRecorder::AllowFork() {
-  // Unlike glibc, the ASan of g++ 12 does not take its allocator's locks around
-  // fork(), so the child would hang whenever another thread was allocating.
-#if !defined(__SANITIZE_ADDRESS__)
-  may_fork = true;
-#endif
-}
+void StepRecorder::AllowFork() { may_fork = true; }
 
 StepRecorder::~StepRecorder() {
   if (writer_->Finish(/*has_batch=*/true)) {

@@ -73,10 +73,8 @@ struct Seen {
 // NOLINTNEXTLINE: the arguments outlive it.
 Job TakeAndRelease(const AwaitingCoordinator& cluster, Seen& seen,
                    absl::Duration wait) {
-  LockOptions options;
-  options.wait = wait;
   absl::StatusOr<HeldLock> lock =
-      co_await cluster.Lock("key", LongTtl(), options);
+      co_await cluster.Lock("key", LongTtl(), {.wait = wait});
   seen.status = lock.status();
   seen.thread = std::this_thread::get_id();
   if (!lock.ok()) co_return;

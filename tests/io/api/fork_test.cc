@@ -1,5 +1,4 @@
 #include <fcntl.h>
-#include <semaphore.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -32,44 +31,6 @@
 namespace cachalot {
 namespace {
 
-// Under ASan, keeps the thread of a member in a callback. Unlike glibc, the
-// ASan of g++ 12 does not take its allocator's locks around fork(), so a child
-// hangs if another thread was allocating. Other builds fork beside running
-// members.
-class AllocatorPause {
- public:
-  explicit AllocatorPause([[maybe_unused]] Coordinator& member) {
-#if defined(__SANITIZE_ADDRESS__)
-    member.GetMembersAsync(
-        [gate = gate_](absl::StatusOr<std::vector<MemberInfo>>) {
-          sem_post(&gate->entered);
-          EXPECT_TRUE(Await(gate->opened));
-        });
-    EXPECT_TRUE(Await(gate_->entered));
-#endif
-  }
-  ~AllocatorPause() { sem_post(&gate_->opened); }
-
- private:
-  struct Gate {
-    Gate() {
-      sem_init(&entered, 0, 0);
-      sem_init(&opened, 0, 0);
-    }
-    sem_t entered;
-    sem_t opened;
-  };
-
-  // Does not allocate.
-  [[maybe_unused]] static bool Await(sem_t& semaphore) {
-    const timespec deadline =
-        absl::ToTimespec(absl::FromTimeT(time(nullptr)) + LongWait());
-    return sem_timedwait(&semaphore, &deadline) == 0;
-  }
-
-  std::shared_ptr<Gate> gate_ = std::make_shared<Gate>();
-};
-
 // Nothing in the child.
 using Forked = std::optional<ForkedChild>;
 
@@ -79,11 +40,10 @@ Forked ForkNow() { return ForkedChild::Fork().value(); }
 class Child {
  public:
   // Runs `report` in the child.
-  explicit Child(const std::function<std::string()>& report,
-                 const std::function<Forked()>& start = ForkNow) {
+  explicit Child(const std::function<std::string()>& report) {
     int ends[2];
     EXPECT_EQ(pipe(ends), 0);
-    process_ = start();
+    process_ = ForkNow();
     if (!process_.has_value()) {
       alarm(120);  // a child that hangs must fail the test, not block it
       const std::string text = report();
@@ -120,16 +80,6 @@ struct Cluster {
     lock = first->Lock("key", LongTtl(), std::move(options)).value();
   }
 
-  Forked Fork() {
-    const AllocatorPause follower(*second);
-    const AllocatorPause leader(*first);
-    return ForkNow();
-  }
-
-  Child StartChild(const std::function<std::string()>& report) {
-    return Child(report, [this] { return Fork(); });
-  }
-
   // The members serve, and the lock is held still.
   void ExpectUndisturbed() {
     EXPECT_EQ(lock->state(), Belief::kHeld);
@@ -163,7 +113,7 @@ TEST(ForkTest, TheGuardTellsChildFromParent) {
 // Returns as fork() does. In the child everything is destroyed on the way.
 bool IsChildThatUnwound() {
   Cluster cluster;
-  Forked process = cluster.Fork();
+  Forked process = ForkNow();
   if (!process.has_value()) return true;
   EXPECT_EQ(process->Wait(), 0);
   cluster.ExpectUndisturbed();
@@ -222,14 +172,14 @@ std::string CheckCalls(Cluster& cluster) {
 
 TEST(ForkTest, AChildIsRefusedEverythingAndBelievesNothing) {
   Cluster cluster;
-  Child child = cluster.StartChild([&] { return CheckCalls(cluster); });
+  Child child([&] { return CheckCalls(cluster); });
   EXPECT_EQ(child.Finish(), "");
   cluster.ExpectUndisturbed();
 }
 
 TEST(ForkTest, AGrandchildToo) {
   Cluster cluster;
-  Child child = cluster.StartChild([&] {
+  Child child([&] {
     Child grandchild([&] { return CheckCalls(cluster); });
     return grandchild.Finish();
   });
@@ -243,13 +193,11 @@ TEST(ForkTest, AChildOfACallbackDoesNotGoOn) {
   Cluster cluster;
   absl::Notification is_forked;
   Forked process;
-  std::optional<AllocatorPause> pause(std::in_place, *cluster.second);
   cluster.first->GetMembersAsync([&](absl::StatusOr<std::vector<MemberInfo>>) {
     process = ForkNow();
     if (process.has_value()) is_forked.Notify();
   });
   ASSERT_TRUE(is_forked.WaitForNotificationWithTimeout(LongWait()));
-  pause.reset();
   process->Wait();
   cluster.ExpectUndisturbed();
 }
@@ -257,7 +205,7 @@ TEST(ForkTest, AChildOfACallbackDoesNotGoOn) {
 #if !defined(__SANITIZE_THREAD__)  // which lets no child have threads
 TEST(ForkTest, AChildMayHaveAMemberOfItsOwn) {
   Cluster cluster;
-  Child child = cluster.StartChild([&]() -> std::string {
+  Child child([&]() -> std::string {
     const auto own =
         StartFounder(Member({cluster.first->address().ToString()}));
     const absl::Status taken = own->TryLock("key", LongTtl()).status();
