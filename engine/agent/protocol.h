@@ -75,7 +75,7 @@ enum class LocalOperation : uint8_t {
   kInit,
 };
 
-// Greeting::version of this release. Earlier releases send no greeting.
+// Greeting::version of this release.
 inline constexpr uint32_t kAgentProtocolVersion = 1;
 
 inline constexpr size_t kLeasesPerRequestMax = 256;

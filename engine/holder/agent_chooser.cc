@@ -114,7 +114,7 @@ std::string AgentChooser::FindObjection(FastInstant now, const Link& link,
                                         const Needs& needs) const {
   if (absl::c_linear_search(passed_, link.member())) return kLacksTheLock;
   if (needs.member != NodeId() && needs.member != link.member()) {
-    return "the locks of this client cannot move until all voters are upgraded";
+    return "the locks of this client cannot move to another agent";
   }
   // An agent has granted a lock before it named its cluster. Another cluster
   // would ignore the lock's release, too.
@@ -122,11 +122,6 @@ std::string AgentChooser::FindObjection(FastInstant now, const Link& link,
   if (may_have_locks && !pin_.is_known() && last_member_ != NodeId() &&
       last_member_ != link.member() && last_entry_ != EntryOf(link)) {
     return "the cluster of this client's locks is not known yet";
-  }
-  if (needs.has_grants && link.limits.ignores_first_caller &&
-      !FirstCaller(link).empty()) {
-    return "an agent of an earlier release cannot take over locks that were "
-           "acquired with other credentials; upgrade it";
   }
   return "";
 }
@@ -140,7 +135,9 @@ void AgentChooser::OnGreeting(FastInstant now, LinkId id,
   const bool is_wanted = FailingAt(needs) <= now;
   link.awaits_greeting = false;
   link.heard_at = now;
-  std::string objection = reply.answer.text;
+  std::string objection = reply.answer.text.empty()
+                              ? "the agent sends no greeting; upgrade it"
+                              : reply.answer.text;
   if (reply.greeting != nullptr) {
     link.greeting = *reply.greeting;
     if (id == active_) last_member_ = link.member();
@@ -179,7 +176,6 @@ void AgentChooser::Activate(Link& link, HolderOutput& out) {
   active_ = link.id;
   last_entry_ = EntryOf(link);
   last_member_ = link.member();
-  link.must_stay_open = link.facts.is_local && link.limits.frees_locks_at_close;
   if (!first_caller_.has_value()) {
     const std::string known_as =
         link.greeting.has_value() ? link.greeting->caller : "";
@@ -191,15 +187,16 @@ void AgentChooser::Activate(Link& link, HolderOutput& out) {
   failures_ = 0;
   abandoned_ = 0;
   problems_.assign(problems_.size(), "");
-  std::vector<LinkId> others;
-  for (const auto& [id, other] : links_) {
-    if (id != active_) others.push_back(id);
+  DismissOthers(out);
+}
+
+void AgentChooser::DismissOthers(HolderOutput& out) {
+  for (auto next = links_.begin(); next != links_.end();) {
+    if (const LinkId id = (next++)->first; id != active_) Dismiss(id, out);
   }
-  for (const LinkId id : others) Dismiss(id, out);
 }
 
 void AgentChooser::Dismiss(LinkId id, HolderOutput& out) {
-  if (links_.at(id).must_stay_open) return;
   links_.erase(id);
   const auto is_it = [id](const OpenLink& open) { return open.link == id; };
   if (std::erase_if(out.opens, is_it) == 0) out.closes.push_back(id);
@@ -216,7 +213,6 @@ void AgentChooser::PassOver(FastInstant now, HolderOutput& out) {
   if (active_ == LinkId()) return;
   Link& link = links_.at(std::exchange(active_, LinkId()));
   passed_.push_back(link.member());
-  link.must_stay_open = false;
   failures_ = 0;
   NoteFailure(now, link.agent, kLacksTheLock);
   Dismiss(link.id, out);
@@ -263,8 +259,7 @@ FastInstant AgentChooser::NextGreeting(const Link& link,
                        : FastInstant::Never();
 }
 
-void AgentChooser::Dial(FastInstant now, const Needs& needs,
-                        HolderOutput& out) {
+void AgentChooser::Dial(FastInstant now, HolderOutput& out) {
   const size_t agent = next_agent_;
   next_agent_ = (agent + 1) % problems_.size();
   dial_at_ = now + kDialStagger;
@@ -272,13 +267,9 @@ void AgentChooser::Dial(FastInstant now, const Needs& needs,
   Link* oldest = nullptr;
   for (auto& [id, link] : links_) {
     if (link.agent != agent) continue;
-    if (link.must_stay_open && !link.awaits_greeting && id != active_) {
-      return Greet(now, link, out);
-    }
     ++count;
     // Silent connections must not keep it from an agent for ever.
-    const bool has_locks = link.must_stay_open && needs.has_grants;
-    if (oldest == nullptr && id != active_ && !has_locks) oldest = &link;
+    if (oldest == nullptr && id != active_) oldest = &link;
   }
   if (count >= kLinksPerAgentMax) {
     if (oldest == nullptr ||
@@ -286,7 +277,6 @@ void AgentChooser::Dial(FastInstant now, const Needs& needs,
       return;
     }
     abandoned_ = std::min(abandoned_ + 1, 2);
-    oldest->must_stay_open = false;
     Dismiss(oldest->id, out);
   }
   last_link_ = last_link_.Next();
@@ -307,18 +297,12 @@ void AgentChooser::OnTime(FastInstant now, const Needs& needs,
                               active()->unready_since == FastInstant::Never());
   const FastInstant failing_at = FailingAt(needs);
   if (failing_at <= now) {
-    if (dial_at_ <= now) Dial(now, needs, out);
+    if (dial_at_ <= now) Dial(now, out);
     next_deadline_ = std::min(next_deadline_, dial_at_);
     return;
   }
   next_deadline_ = std::min(next_deadline_, failing_at);
-  if (links_.size() == 1) return;
-  for (auto next = links_.begin(); next != links_.end();) {
-    Link& link = (next++)->second;
-    if (link.id == active_) continue;
-    link.must_stay_open &= needs.is_busy;
-    Dismiss(link.id, out);
-  }
+  DismissOthers(out);
 }
 
 }  // namespace cachalot

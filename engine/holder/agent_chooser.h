@@ -20,18 +20,9 @@ namespace cachalot {
 
 // What the driver knows of a connection.
 struct LinkFacts {
-  bool is_local = false;  // a Unix socket
-  size_t addresses = 1;   // that its entry in the list names
-  std::string caller;     // Greeting::caller, as the client expects it
-  bool is_name = false;   // its entry may name other addresses later
-};
-
-// What the agent on a connection lacks, and no adapter can supply.
-struct LinkLimits {
-  // Of a local client, and also those that have moved since.
-  bool frees_locks_at_close = false;
-  bool ignores_first_caller = false;
-  bool ignores_write_numbers = false;
+  size_t addresses = 1;  // that its entry in the list names
+  std::string caller;    // Greeting::caller, as the client expects it
+  bool is_name = false;  // its entry may name other addresses later
 };
 
 // Chooses the connection on which a holder sends its requests. It looks for
@@ -47,7 +38,6 @@ class AgentChooser {
     LinkId id;
     size_t agent = 0;
     LinkFacts facts;
-    LinkLimits limits;
     std::optional<Greeting> greeting;  // the latest
     FastInstant opened_at;
     FastInstant heard_at;
@@ -55,7 +45,6 @@ class AgentChooser {
     bool awaits_greeting = false;
     // Since when its agent is not ready; Never(): it is.
     FastInstant unready_since = FastInstant::Never();
-    bool must_stay_open = false;  // for LinkLimits::frees_locks_at_close
 
     NodeId member() const {
       return greeting.has_value() ? greeting->member : NodeId();
@@ -78,9 +67,6 @@ class AgentChooser {
   void OnConnected(FastInstant now, LinkId id, LinkFacts facts,
                    HolderOutput& out);
   void OnDisconnected(FastInstant now, LinkId id, std::string problem);
-  void Limit(LinkId id, const LinkLimits& limits) {
-    links_.at(id).limits = limits;
-  }
   void OnGreeting(FastInstant now, LinkId id, const AgentReply& reply,
                   const Needs& needs, HolderOutput& out);
   // Any other reply has come.
@@ -134,10 +120,11 @@ class AgentChooser {
   std::string FindObjection(FastInstant now, const Link& link,
                             const Needs& needs) const;
   void Greet(FastInstant now, Link& link, HolderOutput& out);
-  void Dial(FastInstant now, const Needs& needs, HolderOutput& out);
+  void Dial(FastInstant now, HolderOutput& out);
   void Activate(Link& link, HolderOutput& out);
   void NoteFailure(FastInstant now, size_t agent, std::string problem);
   void Dismiss(LinkId id, HolderOutput& out);
+  void DismissOthers(HolderOutput& out);
 
   std::map<LinkId, Link> links_;
   LinkId last_link_;

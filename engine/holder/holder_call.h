@@ -18,23 +18,19 @@ struct HolderCall {
   ClientRequest request;  // each attempt sends a copy of it
   // It names a lock that another process has acquired, and is sent as it is.
   bool is_foreign = false;
-  FencingToken granted;                // to an acquire, and not yet confirmed
-  std::vector<FencingToken> given_up;  // the grants of its earlier copies
-  FastInstant wait_end;                // of an acquire or a watch
+  FencingToken granted;  // to an acquire, and not yet confirmed
+  FastInstant wait_end;  // of an acquire or a watch
   // When the application is answered at the latest; Never(): it is not.
   FastInstant answer_by = FastInstant::Never();
   // Of a release or cancellation: when the lease has ended anyway.
   FastInstant give_up_at = FastInstant::Never();
-  FastInstant not_before;                  // OwedRelease::not_before
   FastInstant due = FastInstant::Never();  // its timer
   uint64_t sent_as = 0;  // to the present agent; zero: it is to be sent
   int retries = 0;
   bool was_sent = false;
   bool was_refused = false;  // a copy was, by an agent that has to undo it
   bool is_in_doubt = false;  // a copy may have had an effect
-  // Its wait has ended without an answer of the cluster, so it waits no more.
-  bool is_last_try = false;
-  std::string refusal;  // why the last copy has failed
+  std::string refusal;       // why the last copy has failed
 
   // A foreign call is of no kind, because the holder's rules for its own locks
   // do not apply to it.

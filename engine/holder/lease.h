@@ -49,7 +49,6 @@ struct Lease {
   RequestId request;  // of its acquire
   std::string key;
   FencingToken token;
-  LinkId granted_on;
   bool is_portable = false;
   bool orders_writes = false;  // AgentReply::orders_writes
   Boxed<Answer> answer;        // to its acquire

@@ -209,12 +209,11 @@ HolderCall& LeaseHolder::Begin(FastInstant now, RequestId number,
 }
 
 RequestId LeaseHolder::BeginOwn(FastInstant now, ClientRequest&& request,
-                                FastInstant until, FastInstant not_before) {
+                                FastInstant until) {
   const RequestId number(kFirstOwnCall + ++own_calls_);
   Call& call = Begin(now, number, std::move(request));
   call.answer_by = FastInstant::Never();
   call.give_up_at = until;
-  call.not_before = not_before;
   ++own_calls_open_;
   SendCall(now, number, call);
   return number;
@@ -229,7 +228,7 @@ void LeaseHolder::SendGiveBacks(FastInstant now) {
     OwedRelease release = std::move(give_backs_.front());
     give_backs_.pop_front();
     BeginOwn(now, MakeRelease(std::move(release.body), release.is_portable),
-             release.give_up_at, release.not_before);
+             release.give_up_at);
   }
 }
 
@@ -265,17 +264,13 @@ void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
   const FastInstant last = std::min(call.answer_by, call.give_up_at);
   const Link* const link = chooser_.active();
   if (link == nullptr) return SetTimer(call_timers_, number, call.due, last);
-  if (now < call.not_before) {
-    return SetTimer(call_timers_, number, call.due,
-                    std::min(call.not_before, last));
-  }
   // Another cluster would answer that the lock is not held, which is final.
   if (AwaitsRenewal(call) ||
       (call.is_clean_up() && chooser_.MayBeForeign(*link))) {
     return SetTimer(call_timers_, number, call.due,
                     std::min(now + kRetryPause, last));
   }
-  if (call.is<GrantRequest::Write>() && !MayWrite(*link, number, call)) {
+  if (call.is<GrantRequest::Write>() && !MayWrite(number, call)) {
     return Finish(now, number,
                   {.outcome = Outcome::kUnavailable,
                    .text = "the agent has changed during the write"});
@@ -291,9 +286,8 @@ void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
 }
 
 // Only the numbers of writes keep a repeated one from overtaking a later one.
-bool LeaseHolder::MayWrite(const Link& link, RequestId number, Call& call) {
-  auto& write = *call.as<GrantRequest::Write>();
-  if (link.limits.ignores_write_numbers) write.number = 0;
+bool LeaseHolder::MayWrite(RequestId number, Call& call) {
+  const auto& write = *call.as<GrantRequest::Write>();
   Lease* const lease = FindLease(call.request.token());
   const bool is_overtaken = lease != nullptr && lease->last_write > number;
   if (write.number == 0 && (call.is_in_doubt || is_overtaken)) {
@@ -374,20 +368,6 @@ void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
   } else if (lease != nullptr && call.is<GrantRequest::Write>() &&
              answer.outcome == Outcome::kUnavailable) {
     OnNews(now, *lease, reply);
-  }
-  if (auto* const acquire = call.as<AcquireLock>()) {
-    // An agent of 0.12.0 also answers so if the cluster has said nothing (H9).
-    if (answer.outcome == Outcome::kTimedOut && !answer.holder.has_value() &&
-        !std::exchange(call.is_last_try, true)) {
-      acquire->lock.wait = absl::ZeroDuration();
-      call.was_refused = true;
-      call.answer_by = now + options_.request_timeout;
-      return SendCall(now, sent.number, call);
-    }
-    if (answer.outcome == Outcome::kHeld && call.is_last_try) {
-      answer.outcome = Outcome::kTimedOut;
-      answer.text = "timed out waiting for the lock";
-    }
   }
   if (Retry(now, sent, call, answer) ||
       SearchOn(now, sent.number, call, answer)) {
@@ -506,32 +486,6 @@ void LeaseHolder::OnDisconnected(FastInstant now, LinkId id,
   FollowChooser(now, out_.closes.size());
 }
 
-void LeaseHolder::Limit(LinkId link, const LinkLimits& limits) {
-  if (chooser_.Find(link) != nullptr) chooser_.Limit(link, limits);
-}
-
-void LeaseHolder::NoteHeard(FastInstant now, LinkId link) {
-  if (chooser_.Find(link) != nullptr)
-    chooser_.NoteHeard(now, link, /*is_leaving=*/false);
-}
-
-void LeaseHolder::LoseImmovable(FastInstant now) {
-  absl::erase_if(cut_off_,
-                 [now](const auto& lock) { return lock.second <= now; });
-  for (auto next = leases_.begin(); next != leases_.end();) {
-    Lease& lease = (next++)->second;
-    if (lease.is_portable) continue;
-    cut_off_[lease.token] = lease.valid_until;
-    // It may still be bound to a connection that the agent thinks is open.
-    if (lease.granted_on != link_) {
-      const FastInstant end = std::max(now, lease.valid_until);
-      give_backs_.emplace_back(ReleaseOf(end, lease)).not_before = end;
-      StayForRelease(end, lease);
-    }
-    Lose(now, lease, LossReason::kClosed);
-  }
-}
-
 void LeaseHolder::OnReply(FastInstant now, LinkId link, AgentReply&& reply) {
   if (chooser_.Find(link) == nullptr) return;
   if (reply.id == AgentChooser::kGreetingId) {
@@ -615,21 +569,14 @@ void LeaseHolder::FollowChooser(FastInstant now, size_t closes_before) {
   for (const auto& [number, call] : calls_) {
     if (!call.awaits_confirmation()) open.push_back(number);
   }
-  for (const RequestId number : open) ResumeCall(now, number, former);
+  for (const RequestId number : open) ResumeCall(now, number);
 }
 
-void LeaseHolder::ResumeCall(FastInstant now, RequestId number, LinkId former) {
+void LeaseHolder::ResumeCall(FastInstant now, RequestId number) {
   Call& call = calls_.at(number);
   const uint64_t sent_as = std::exchange(call.sent_as, 0);
   call.is_in_doubt |= sent_as != 0 && IsDoubtful(call);
   call.retries = 0;
-  // A retry with an idempotency key replaces its earlier copy.
-  const auto* const acquire = call.as<AcquireLock>();
-  if (sent_as != 0 && chooser_.Find(former) != nullptr &&
-      call.wait() > absl::ZeroDuration() &&
-      (acquire == nullptr || acquire->idempotency_key.empty())) {
-    pending_.SendOnly(former, {.what = WithdrawWait{sent_as}}, out_);
-  }
   if (sent_as != 0 && !call.is_repeatable()) {
     return Finish(now, number,
                   {.outcome = Outcome::kUnknown,

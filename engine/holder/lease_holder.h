@@ -9,7 +9,6 @@
 #include <variant>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/agent/client_request.h"
@@ -94,14 +93,6 @@ class LeaseHolder final : private LeaseSharing::Holder {
   void OnReply(FastInstant now, LinkId link, AgentReply&& reply);
   void OnDisconnected(FastInstant now, LinkId link, std::string problem);
 
-  // For an adapter (engine/legacy).
-  void Limit(LinkId link, const LinkLimits& limits);
-  void NoteHeard(FastInstant now, LinkId link);
-  // The connection in use has closed, so the locks that cannot move are lost.
-  // Those that were granted on an earlier connection are released when their
-  // validity would have ended.
-  void LoseImmovable(FastInstant now);
-
   void OnTime(FastInstant now);
   FastInstant NextDeadline() const;
   HolderOutput& output() { return out_; }
@@ -136,14 +127,14 @@ class LeaseHolder final : private LeaseSharing::Holder {
                Lease& lease);
   Call& Begin(FastInstant now, RequestId number, ClientRequest&& request);
   RequestId BeginOwn(FastInstant now, ClientRequest&& request,
-                     FastInstant until, FastInstant not_before = FastInstant());
+                     FastInstant until);
   void Sign(const Link& link, ClientRequest& request) const;
   void SendCall(FastInstant now, RequestId number, Call& call);
   bool AwaitsRenewal(const Call& call) const;
-  bool MayWrite(const Link& link, RequestId number, Call& call);
+  bool MayWrite(RequestId number, Call& call);
   // Whether a copy without an answer may have had an effect.
   bool IsDoubtful(const Call& call) const;
-  void ResumeCall(FastInstant now, RequestId number, LinkId former);
+  void ResumeCall(FastInstant now, RequestId number);
   void OnCallDue(FastInstant now, RequestId number);
   void OnCallReply(FastInstant now, const Sent& sent, AgentReply&& reply);
   bool Retry(FastInstant now, const Sent& sent, Call& call,
@@ -225,9 +216,6 @@ class LeaseHolder final : private LeaseSharing::Holder {
   size_t immovable_leases_ = 0;
   size_t immovable_releases_ = 0;
   NodeId immovable_at_;
-  // The validities of locks that were lost with their connection. The
-  // application may use each until then.
-  absl::btree_map<FencingToken, FastInstant> cut_off_;
   FastInstant stay_until_;  // for those releases
   absl::Duration span_min_ = absl::InfiniteDuration();
   FastInstant stalled_since_ = FastInstant::Never();

@@ -47,9 +47,8 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
   }
   Call& call = calls_.at(sent.number);
   AcquireLock& acquire = *call.as<AcquireLock>();
-  // The release of this grant is under way, and would end it under the
-  // application.
-  if (absl::c_linear_search(call.given_up, token) || leases_.contains(token)) {
+  // An earlier copy had this grant, and it is about to be released.
+  if (leases_.contains(token)) {
     acquire.idempotency_key.push_back('+');
     return SendCall(now, sent.number, call);
   }
@@ -58,7 +57,6 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
   lease.request = sent.number;
   lease.key = sent.key;
   lease.token = token;
-  lease.granted_on = sent.link;
   lease.is_portable = reply.is_portable;
   lease.orders_writes = reply.orders_writes;
   lease.ttl = acquire.lock.ttl;
@@ -89,23 +87,11 @@ void LeaseHolder::OnLateGrant(FastInstant now, const Sent& sent,
   const FencingToken token = reply.answer.token;
   // Another copy of the request has had the same grant.
   if (leases_.contains(token)) return;
-  // The same, and the connection of that copy has closed since. The agent
-  // releases the lock; a release from here could come before its validity ends.
-  const auto lost = cut_off_.find(token);
-  if (lost != cut_off_.end() && now < lost->second) return;
-  const auto call = calls_.find(sent.number);
-  // The copy at the present agent moves a portable grant there, and gets any
-  // other if the agent is the same.
-  if (call != calls_.end() && !call->second.awaits_confirmation() &&
-      reply.is_portable) {
-    return;
-  }
   if (reply.is_portable) {
     return give_backs_.push_back({{sent.key, token},
                                   /*is_portable=*/true,
                                   now + sent.ttl});
   }
-  if (call != calls_.end()) call->second.given_up.push_back(token);
   pending_.SendOnly(
       sent.link,
       {.secret = options_.secret,

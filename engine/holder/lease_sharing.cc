@@ -139,7 +139,7 @@ std::optional<GrantRequest> LeaseSharing::Ask(Holder& holder, FastInstant now,
                                               Lease& anchor) {
   if (anchor.shared == 0 || anchor.must_stop()) return std::nullopt;
   HeldSharedLease& shared = shared_.at(anchor.shared);
-  // The agent is of an older release, or has other access rules.
+  // The agent has other access rules.
   if (holder.FindScope(shared.scope) == nullptr) {
     holder.GiveUp(now, anchor, LossReason::kReleased);
     return std::nullopt;

@@ -16,7 +16,6 @@ struct OwedRelease {
   ReleaseRequest body;
   bool is_portable = false;
   FastInstant give_up_at;  // when the lease has ended anyway
-  FastInstant not_before;  // until then the application may still use the lock
 };
 
 // The locks that a holder had in the clusters that it has left. Only the

@@ -21,8 +21,7 @@ struct LocalReply : AgentReply {
   std::string backup;                 // of kBackup
 };
 
-// The greeting of an agent that has this status; of an earlier release, unless
-// its version is set.
+// The greeting of an agent that has this status, without its version.
 Greeting GreetingOf(const AgentStatus& status);
 
 // The longest message either way.

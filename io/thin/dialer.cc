@@ -41,9 +41,8 @@ std::optional<absl::StatusOr<Dialer::Dialed>> Dialer::Dial(size_t agent) {
   if (!addresses.has_value()) {
     auto client = agents_.ConnectTo(agent, at_once);
     if (!client.ok()) return client.status();
-    return Dialed{
-        *std::move(client),
-        {.is_local = true, .caller = absl::StrCat("user:", geteuid())}};
+    return Dialed{*std::move(client),
+                  {.caller = absl::StrCat("user:", geteuid())}};
   }
   const std::optional<absl::StatusOr<Address>> address = addresses->Next();
   if (!address.has_value()) return std::nullopt;

@@ -114,10 +114,7 @@ void HolderSession::Read(FastInstant now) {
 void HolderSession::Read(FastInstant now, LinkId link, Connection& connection) {
   absl::Status status = connection.client->ReadSome();
   while (std::optional<LocalReply> reply = connection.client->TakeReply()) {
-    if (reply->status.has_value() && reply->greeting == nullptr) {
-      reply->greeting.Make() = GreetingOf(*reply->status);
-    }
-    adapter_.OnReply(now, link, *std::move(reply), holder_);
+    holder_.OnReply(now, link, *std::move(reply));
   }
   // To try again does not help with a certificate.
   if (absl::IsPermissionDenied(status)) {
@@ -129,7 +126,7 @@ void HolderSession::Read(FastInstant now, LinkId link, Connection& connection) {
 void HolderSession::Write(FastInstant now) {
   dialed_at_ = now;
   do {
-    adapter_.OnTime(now, holder_);
+    holder_.OnTime(now);
   } while (CarryOut(now));
   if (connections_.size() > 1 && refresh_at_ <= now) RefreshNames(now);
 }
@@ -221,10 +218,8 @@ void HolderSession::Flush(FastInstant now, LinkId link,
   }
 }
 
-// The connection is closed when the holder has been told: an agent of an
-// earlier release frees the locks that end with it.
 void HolderSession::Fail(FastInstant now, LinkId link, absl::Status status) {
-  adapter_.OnDisconnected(now, link, absl::StrCat(status.message()), holder_);
+  holder_.OnDisconnected(now, link, absl::StrCat(status.message()));
   failures_[connections_.at(link).agent] = std::move(status);
   holder_.output().closes.push_back(link);
   has_news_ = true;
@@ -239,7 +234,7 @@ void HolderSession::Close(LinkId link) {
 }
 
 FastInstant HolderSession::NextDeadline() const {
-  FastInstant next = adapter_.NextDeadline(holder_);
+  FastInstant next = holder_.NextDeadline();
   for (const auto& [link, connection] : connections_) {
     if (connection.is_ready) return dialed_at_;
     if (connection.client == nullptr) {

@@ -14,7 +14,6 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/holder/lease_holder.h"
-#include "engine/legacy/old_agent_adapter.h"
 #include "io/local/agents.h"
 #include "io/os/clock.h"
 #include "io/os/event_loop.h"
@@ -112,7 +111,6 @@ class HolderSession {
   Clock clock_;
   Dialer dialer_;
   LeaseHolder holder_;
-  OldAgentAdapter adapter_;
   std::map<LinkId, Connection> connections_;
   std::vector<std::unique_ptr<LocalClient>> abandoned_;
   std::vector<absl::Status> failures_;  // the last of each agent

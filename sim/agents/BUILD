@@ -6,7 +6,6 @@ room(
         "//engine/agent",
         "//engine/base",
         "//engine/holder",
-        "//engine/legacy",
         "//engine/node",
         "//engine/types",
         "//sim/audit",

@@ -97,7 +97,7 @@ RequestId Application::Acquire(const World& world, AcquireRequest request) {
   }
   acquires_[last_request_.Next()] = {
       request, world.now(),
-      !options_.uses_old_protocol && !cluster_.IsNone() &&
+      !cluster_.IsNone() &&
           (witnesses_.judge->configuration(cluster_).features &
            kFeatureCustody) != 0};
   return Submit(world, std::move(request));
@@ -120,8 +120,7 @@ void Application::Write(const World& world, FencingToken token,
   const Lease* const lease = holder_.Find(token);
   const std::string value = witnesses_.answers->NoteWrite(
       held_.at(token).belief.cluster, key, token,
-      lease != nullptr && lease->orders_writes && !options_.uses_old_protocol,
-      world.now());
+      lease != nullptr && lease->orders_writes, world.now());
   writes_[Submit(world, SetValueRequest{key, token, value, /*stays=*/true})] =
       value;
 }
@@ -196,14 +195,14 @@ void Application::RunTurn(const World& world) {
   RunTimers(world);
   if (program_ != nullptr) program_->RunTurn();
   AdvanceSearch(world);
-  adapter_.OnTime(Read(world), holder_);
+  holder_.OnTime(Read(world));
   Hear(world);
   holder_.CheckInvariants();
   NoteCancellations();
   NoteSharedRenewals();
   for (const auto& [link, request] : holder_.output().sends)
     NoteStrayRelease(witnesses_, holder_.chooser().Find(link), request);
-  due_ = When(adapter_.NextDeadline(holder_));
+  due_ = When(holder_.NextDeadline());
   if (program_ != nullptr) due_ = std::min(due_, program_->due());
   if (search_.has_value()) due_ = std::min(due_, When(search_->NextDeadline()));
   for (const auto& [token, held] : held_) {
@@ -243,21 +242,16 @@ void Application::Handle(const World& world, Incoming&& incoming) {
     const bool is_local = incoming.host == options_.home;
     return holder_.OnConnected(
         now, incoming.link,
-        {.is_local = is_local,
-         .addresses = options_.has_one_name ? options_.agents.size() : 1,
+        {.addresses = options_.has_one_name ? options_.agents.size() : 1,
          .caller = is_local ? kUserName : kCertificateName});
   }
   if (std::holds_alternative<Closed>(incoming.what)) {
-    return adapter_.OnDisconnected(now, incoming.link, "closed", holder_);
+    return holder_.OnDisconnected(now, incoming.link, "closed");
   }
   auto& [reply, cluster] = std::get<Replied>(incoming.what);
-  if (reply.greeting != nullptr && options_.uses_old_protocol) {
-    reply.greeting->version = 0;
-    reply.greeting->scopes.clear();
-  }
   host_ = incoming.host;
   cluster_ = cluster;
-  adapter_.OnReply(now, incoming.link, std::move(reply), holder_);
+  holder_.OnReply(now, incoming.link, std::move(reply));
 }
 
 void Application::AdvanceSearch(const World& world) {

@@ -13,7 +13,6 @@
 #include "absl/time/time.h"
 #include "engine/holder/lease_holder.h"
 #include "engine/holder/lock_search.h"
-#include "engine/legacy/old_agent_adapter.h"
 #include "sim/agents/connections.h"
 #include "sim/checkers/true_answers.h"
 #include "sim/clients/lock_workload.h"
@@ -30,9 +29,6 @@ struct ApplicationOptions {
   bool has_one_name = false;  // for all of `agents`
   HostId home;                // whose agent it reaches through a Unix socket
   bool has_proxy = false;     // in front of that socket
-  // It takes each agent for one of an earlier release, and sends the requests
-  // of such a client.
-  bool uses_old_protocol = false;
   // How long it works on after it was told to stop, within its validity.
   absl::Duration stops_within;
   uint64_t caller = 0;  // zero: it has a share of its own
@@ -166,7 +162,6 @@ class Application {
   Listener listener_;
   Program* program_ = nullptr;
   LeaseHolder holder_;
-  OldAgentAdapter adapter_;
   std::optional<LockSearch> search_;
   std::vector<Incoming> inbox_;
   RealInstant due_;

@@ -213,9 +213,8 @@ void ClientWorld::RunApplication(const World& world, ApplicationId id,
     const bool is_local = host == options.home;
     const bool is_direct = is_local && !options.has_proxy;
     process.links[open.link] = {
-        connections_.Open(world.now(),
-                          {id, open.link, host, is_direct,
-                           is_direct && !options.uses_old_protocol}),
+        connections_.Open(world.now(), {id, open.link, host, is_direct,
+                                        /*has_lifeline=*/is_direct}),
         open.agent};
     identities_.emplace_back(
         ClientIdentity{

@@ -19,7 +19,7 @@ void TryRequestLimits(Stage& stage);
 // with all machines running.
 std::vector<Episode> ListOperatorEpisodes();
 
-// The agent's protocol, as commands, HTTP callers and older clients use it.
+// The agent's protocol, as commands and HTTP callers use it.
 // They suit a cluster with or without portable locks.
 std::vector<Episode> ListScriptEpisodes();
 std::vector<Episode> ListWaitEpisodes();

@@ -244,24 +244,6 @@ void ReleaseThroughAnotherProcess(Stage& stage) {
   }
 }
 
-// An agent of 0.9.x confirms time only when it is asked, lock by lock.
-void HoldAtAnOldAgent(Stage& stage) {
-  const HostId host = stage.ListHosts().front();
-  const Caller client = stage.AddClient(
-      {.agents = {host}, .home = host, .uses_old_protocol = true});
-  const Taken held = Take(stage, client, {stage.Key(), absl::Seconds(2)});
-  const Tap tap(stage, client);
-  stage.Wait(absl::Milliseconds(800));
-  // A listener and three greetings.
-  stage.DemandCount("messages of an old client", tap.messages(), 7, 7);
-  stage.Ask({host}, RevokeRequest{held.key, held.token(), "why"});
-  stage.Wait(2 * Stage::kPrompt);
-  stage.Demand(stage.LastNotice(held.call).text == "why",
-               "the holder is notified");
-  stage.DemandCount("messages after a revocation", tap.messages(), 11, 11);
-  Free(stage, held);
-}
-
 // A command has the token of a script's lock, which only one agent knows.
 void SearchForALock(Stage& stage) {
   const std::vector<HostId> hosts = stage.ListHosts();
@@ -308,8 +290,7 @@ std::vector<Episode> ListHolderEpisodes() {
           {"silent close", CloseASilentClient},
           {"takeover", TakeOverAJob},
           {"foreign release", ReleaseThroughAnotherProcess},
-          {"search", SearchForALock},
-          {"old agent", HoldAtAnOldAgent}};
+          {"search", SearchForALock}};
 }
 
 }  // namespace cachalot::sim

@@ -42,8 +42,7 @@ ApplicationOptions DrawApplication(const Plan& plan, ChoiceSource* choices,
       .role = chance.Happens(Rate::Percent(35)) ? HolderRole::kJob
                                                 : HolderRole::kLibrary,
       .has_one_name = chance.Happens(Rate::Percent(20)),
-      .has_proxy = chance.Happens(Rate::Percent(30)),
-      .uses_old_protocol = chance.Happens(Rate::Percent(15))};
+      .has_proxy = chance.Happens(Rate::Percent(30))};
   if (chance.Happens(Rate::Percent(60))) {
     options.stops_within =
         chance.Between(absl::ZeroDuration(), absl::Seconds(20));

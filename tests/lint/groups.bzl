@@ -14,7 +14,6 @@ TIDY_GROUPS = {
         "//engine/core:core",
         "//engine/holder:holder",
         "//engine/jobs:jobs",
-        "//engine/legacy:legacy",
         "//engine/lifecycle:lifecycle",
         "//engine/locks:locks",
         "//engine/record:fingerprint",

@@ -947,8 +947,6 @@ mutants(
                 "unused_agent_chooses_the_cluster",
             ],
             "//engine/holder:lease_holder.cc": [
-                "closed_lock_is_released_at_once",
-                "lock_of_an_earlier_connection_is_forgotten",
                 "lost_lock_is_renewed",
                 "release_given_up_with_its_answer",
                 "stranded_lock_is_forgotten",
@@ -957,11 +955,9 @@ mutants(
             "//engine/holder:lease_holder_leases.cc": [
                 "immovable_release_is_given_up",
                 "job_renews_rarely",
-                "late_copy_releases_a_lost_lock",
                 "release_of_a_job_is_given_up",
                 "thin_belief_from_the_reply",
             ],
-            "//engine/legacy:old_agent_link.cc": ["old_agent_trusted_for_long"],
         },
         "//tests/sim/run:wide_area_test": {
             "//engine/consensus:voters.cc": ["votes_ignore_zones"],

@@ -8,7 +8,6 @@ MUTATED = [
     "core",
     "holder",
     "jobs",
-    "legacy",
     "lifecycle",
     "locks",
     "membership",

@@ -10,7 +10,6 @@ room_tests(
         "//engine/agent",
         "//engine/base",
         "//engine/holder",
-        "//engine/legacy",
         "//engine/types",
     ],
 )

@@ -6,7 +6,6 @@ room_tests(
     deps = [
         "//engine/agent",
         "//engine/holder",
-        "//engine/legacy",
         "//engine/types",
     ],
 )

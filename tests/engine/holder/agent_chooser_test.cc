@@ -57,7 +57,6 @@ class AgentChooserTest : public testing::Test {
   bool Reach(const Greeting& greeting, const LinkFacts& facts = {}) {
     Run(0);
     chooser_.OnConnected(now_, last_, facts, out_);
-    if (greeting.version == 0) chooser_.Limit(last_, {true, true, true});
     out_.sends.clear();
     Answer(last_, greeting);
     return chooser_.active() != nullptr && chooser_.active()->id == last_;
@@ -179,22 +178,6 @@ TEST_F(AgentChooserTest, ItsOnlyAgentIsNotRedialledForAnOutage) {
   EXPECT_EQ(Run(9000), "");
 }
 
-TEST_F(AgentChooserTest, OnlyACurrentAgentTakesLocksOverFromOtherCredentials) {
-  Reach(Agent(1), {.caller = "user"});
-  Run(100);
-  Drop();
-  Run(0);
-  const AgentChooser dialling = chooser_;
-  for (int bits = 0; bits < 8; ++bits) {
-    chooser_ = dialling;
-    Greeting next = Agent(2);
-    if ((bits & 1) != 0) next.version = 0;
-    needs_.has_grants = (bits & 2) != 0;
-    EXPECT_EQ(Reach(next, {.caller = (bits & 4) != 0 ? "certificate" : "user"}),
-              bits != 7);
-  }
-}
-
 TEST_F(AgentChooserTest,
        FollowsAKnownMemberIntoASuccessorAndOthersAMinuteLater) {
   Greeting known = Agent(1);
@@ -211,20 +194,6 @@ TEST_F(AgentChooserTest,
   EXPECT_FALSE(Reach(stranger));
   Run(60'000);
   EXPECT_TRUE(Reach(stranger));
-}
-
-TEST_F(AgentChooserTest, KeepsTheSocketOfAnOldAgentOpenUntilItIsIdle) {
-  Greeting old = Agent(1);
-  old.version = 0;
-  needs_ = {.is_busy = true, .has_grants = true};
-  Reach(old, {.is_local = true});
-  Run(2000);
-  ASSERT_TRUE(Reach(Agent(2)));
-  Answer(LinkId(1), old);
-  EXPECT_EQ(Run(2000), "greet2@1000 greet1@2000");
-  Answer(LinkId(2), Agent(2));
-  needs_ = {};
-  EXPECT_EQ(Run(0), "close1@0");
 }
 
 TEST_F(AgentChooserTest, EachAgentHasItsOwnLimitOfAttempts) {
@@ -300,10 +269,8 @@ TEST_F(AgentChooserTest, DialsAtOnceWhenItHasAbandonedItsConnections) {
   EXPECT_TRUE(chooser_.is_unreachable());
 }
 
-TEST_F(AgentChooserTest, PassingOverAnOldAgentClosesItsSocket) {
-  Greeting old = Agent(1);
-  old.version = 0;
-  Reach(old, {.is_local = true});
+TEST_F(AgentChooserTest, PassingOverAnAgentClosesItsConnection) {
+  Reach(Agent(1));
   chooser_.PassOver(now_, out_);
   chooser_.PassOver(now_, out_);  // no agent is in use
   EXPECT_EQ(Run(0), "close1@0 dial1@0");
@@ -317,19 +284,13 @@ TEST_F(AgentChooserTest, KeepsASilentConnectionUntilAnotherAnswers) {
   EXPECT_NE(chooser_.active(), nullptr);
 }
 
-TEST_F(AgentChooserTest, TheSilentSocketOfAnOldAgentMakesRoomOnlyWithoutLocks) {
-  Greeting old = Agent(1);
-  old.version = 0;
-  needs_ = {.is_busy = true, .has_grants = true};
-  Reach(old, {.is_local = true});
-  Run(2000);
-  ASSERT_TRUE(Reach(Agent(2)));
-  Drop();
-  Run(9000);
-  EXPECT_NE(chooser_.Find(LinkId(1)), nullptr);
-  needs_.has_grants = false;
-  Run(9000);
-  EXPECT_EQ(chooser_.Find(LinkId(1)), nullptr);
+TEST_F(AgentChooserTest, AnAgentWithoutAGreetingIsRefusedWithAReason) {
+  Run(0);
+  chooser_.OnConnected(now_, last_, {}, out_);
+  chooser_.OnGreeting(now_, last_, {.answer = {.outcome = Outcome::kOk}},
+                      needs_, out_);
+  EXPECT_EQ(chooser_.active(), nullptr);
+  EXPECT_EQ(chooser_.problem(), "the agent sends no greeting; upgrade it");
 }
 
 }  // namespace

@@ -14,14 +14,12 @@ class HolderCallTest : public LeaseHolderTest {
   using enum Outcome;
   static constexpr absl::Duration kPause = absl::Milliseconds(50);
 
-  // Makes the first connection, which stays open when the holder leaves it.
-  LinkId ConnectLocally() {
+  // Makes the first connection.
+  void ConnectLocally() {
     holder_.OnTime(now_);
     const LinkId link = std::exchange(holder_.output(), {}).opens.at(0).link;
     agents_[link] = 0;
-    holder_.OnConnected(now_, link, {.is_local = true, .caller = "user"});
-    holder_.Limit(link, {.frees_locks_at_close = true});
-    return link;
+    holder_.OnConnected(now_, link, {.caller = "user"});
   }
 };
 
@@ -42,18 +40,6 @@ TEST_F(HolderCallTest, TheShortestWaitOutlastsASlowConnection) {
   Pass(absl::Seconds(1));
   Grant(Last(kAcquire));
   EXPECT_EQ(OutcomeOf(1), kOk);
-}
-
-TEST_F(HolderCallTest, ATryDecidesAWaitThatTimedOutWithoutAHolder) {
-  Ask(absl::Milliseconds(1));
-  const Seen first = Last(kAcquire);
-  Fail(kAcquire, kTimedOut);
-  EXPECT_TRUE(answers_.empty());
-  EXPECT_EQ(Last(kAcquire).request.lock.wait, absl::ZeroDuration());
-  EXPECT_EQ(Last(kAcquire).request.idempotency_key,
-            first.request.idempotency_key);
-  Fail(kAcquire, kHeld);
-  EXPECT_EQ(OutcomeOf(1), kTimedOut);
 }
 
 TEST_F(HolderCallTest, ARefusalAfterTheEndOfAWaitIsFinal) {
@@ -204,18 +190,6 @@ TEST_F(HolderCallTest, AnAgentThatLeavesIsReplacedAndAwaitedNoMore) {
   EXPECT_TRUE(holder_.is_idle());
 }
 
-TEST_F(HolderCallTest, AConnectionThatStaysOpenLosesOnlyItsOpenWaits) {
-  const LinkId former = ConnectLocally();
-  Submit(1, WatchRequest{.key = "open", .wait = kLease});
-  const uint64_t open = Last(kWatch).request.id;
-  Submit(2, GetRequest{"key"});
-  Submit(3, WatchRequest{.key = "refused", .wait = kLease});
-  Fail(kWatch, kLeaving);
-  EXPECT_EQ(Count(kWithdraw), 1);
-  EXPECT_EQ(Last(kWithdraw).link, former);
-  EXPECT_EQ(Last(kWithdraw).request.withdrawn, open);
-}
-
 TEST_F(HolderCallTest, TheNoticesOfAFormerAgentAreIgnored) {
   ConnectLocally();
   Hold();
@@ -244,7 +218,7 @@ TEST_F(HolderCallTest, AnAgentThatIsHeardNeedNotAnswerGreetings) {
   silent_.insert(link);
   for (int i = 0; i < 10; ++i) {
     Pass(absl::Milliseconds(500));
-    holder_.NoteHeard(now_, link);
+    holder_.OnReply(now_, link, {.id = 1});
   }
   EXPECT_EQ(agents_.size(), 1);
 }

@@ -10,7 +10,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/holder/lease_holder.h"
-#include "engine/legacy/old_agent_adapter.h"
 #include "gtest/gtest.h"
 
 namespace cachalot {
@@ -41,7 +40,7 @@ class LeaseHolderTest : public testing::Test {
 
   void Turn() {
     for (int i = 0; i < 5; ++i) {
-      adapter_.OnTime(now_, holder_);
+      holder_.OnTime(now_);
       if (holder_.leases().size() < 100) holder_.CheckInvariants();
       CarryOut(std::exchange(holder_.output(), {}));
     }
@@ -60,22 +59,22 @@ class LeaseHolderTest : public testing::Test {
       } else if (!silent_.contains(link)) {
         AgentReply reply = {.id = request.id};
         reply.greeting.Make() = greetings_[agents_.at(link)];
-        adapter_.OnReply(now_, link, std::move(reply), holder_);
+        holder_.OnReply(now_, link, std::move(reply));
       }
     }
     for (const OpenLink& open : out.opens) {
       agents_[open.link] = open.agent;
       if (down_.contains(open.agent)) {
-        adapter_.OnDisconnected(now_, open.link, "gone", holder_);
+        holder_.OnDisconnected(now_, open.link, "gone");
       } else {
-        holder_.OnConnected(now_, open.link, {.is_local = is_local_});
+        holder_.OnConnected(now_, open.link, {});
       }
     }
   }
   void Pass(absl::Duration time) {
     const FastInstant end = now_ + time;
-    while (adapter_.NextDeadline(holder_) <= end) {
-      now_ = std::max(now_, adapter_.NextDeadline(holder_));
+    while (holder_.NextDeadline() <= end) {
+      now_ = std::max(now_, holder_.NextDeadline());
       Turn();
     }
     now_ = end;
@@ -102,7 +101,7 @@ class LeaseHolderTest : public testing::Test {
   }
   void Answer(const Seen& seen, AgentReply reply) {
     reply.id = seen.request.id;
-    adapter_.OnReply(now_, seen.link, std::move(reply), holder_);
+    holder_.OnReply(now_, seen.link, std::move(reply));
     Turn();
   }
   void Grant(const Seen& seen, absl::Duration promise = kLease,
@@ -132,8 +131,7 @@ class LeaseHolderTest : public testing::Test {
     return answers_.at(RequestId(number)).outcome;
   }
   void Disconnect() {
-    adapter_.OnDisconnected(now_, holder_.chooser().active()->id, "gone",
-                            holder_);
+    holder_.OnDisconnected(now_, holder_.chooser().active()->id, "gone");
     Turn();
     Pass(absl::Milliseconds(100));
   }
@@ -141,7 +139,6 @@ class LeaseHolderTest : public testing::Test {
 
   FencingToken token_{65536};
   bool orders_writes_ = false;
-  bool is_local_ = false;
   FastInstant now_ = FastInstant::FromNanoseconds(1'000'000'000);
   std::vector<Greeting> greetings_;
   std::set<size_t> down_;
@@ -152,7 +149,6 @@ class LeaseHolderTest : public testing::Test {
   NotifyHolder told_;
   std::vector<LeaseNotice> notices_;
   LeaseHolder holder_{{.agents = 2, .secret = 7}};
-  OldAgentAdapter adapter_;
 };
 
 }  // namespace cachalot

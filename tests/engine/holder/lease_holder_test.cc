@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/holder/lock_search.h"
-#include "engine/legacy/old_agent_adapter.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/engine/holder/holder_fixture.h"
@@ -68,38 +67,6 @@ TEST_F(LeaseHolderTest, ASilentConnectionIsReplacedWithinSeconds) {
   EXPECT_NE(Last(kAcquire).link, first.link);
   EXPECT_EQ(Last(kAcquire).request.idempotency_key,
             first.request.idempotency_key);
-}
-
-TEST_F(LeaseHolderTest, ALateCopyOfAnAcquireDoesNotReleaseTheGrant) {
-  // The connection to an agent of an earlier release stays open.
-  greetings_[0].version = 0;
-  is_local_ = true;
-  Ask(absl::Hours(1));
-  const Seen first = Last(kAcquire);
-  silent_.insert(first.link);
-  Pass(absl::Seconds(3));
-  ASSERT_EQ(agent(), 1);
-  Grant(Last(kAcquire));
-  Grant(first);
-  EXPECT_EQ(answers_.at(kFirst).token, token_);
-  EXPECT_EQ(Count(kRelease), 0);
-}
-
-TEST_F(LeaseHolderTest, ALateCopyDoesNotReleaseALockThatIsLostButStillValid) {
-  greetings_[0].version = greetings_[1].version = 0;
-  is_local_ = true;
-  Ask(absl::Hours(1));
-  const Seen first = Last(kAcquire);
-  silent_.insert(first.link);
-  Pass(absl::Seconds(3));
-  ASSERT_EQ(agent(), 1);
-  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
-  Answer(Last(kCheck), {.answer = {.outcome = Outcome::kOk}, .belief = kLease});
-  ASSERT_NE(holder_.Find(token_), nullptr);
-  Disconnect();
-  ASSERT_EQ(holder_.Find(token_), nullptr);
-  Grant(first, kLease, /*is_portable=*/false);
-  EXPECT_EQ(Count(kRelease), 0);
 }
 
 TEST_F(LeaseHolderTest, ItStaysWithItsCluster) {
@@ -210,35 +177,6 @@ TEST_F(LeaseHolderTest, AnAgentThatIsNotUsedDoesNotChooseTheCluster) {
   EXPECT_EQ(agent(), 0);
 }
 
-TEST_F(LeaseHolderTest, AnAgentOfTheFirstReleaseIsTrustedForSecondsOnly) {
-  greetings_[0].version = 0;
-  const FastInstant asked = now_;
-  Ask();
-  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
-  EXPECT_EQ(answers_.at(kFirst).lease_end, asked + absl::Seconds(4));
-  Disconnect();
-  EXPECT_EQ(told_.reason, LossReason::kClosed);
-  EXPECT_TRUE(holder_.is_idle());
-}
-
-TEST_F(LeaseHolderTest, ALockOfAnEarlierConnectionToAnOldAgentIsReleased) {
-  greetings_[0].version = 0;
-  Ask();
-  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
-  // A proxy keeps the agent's end of this connection open.
-  silent_ = {Last(kAcquire).link};
-  Pass(absl::Seconds(2));
-  ASSERT_FALSE(silent_.contains(holder_.chooser().active()->id));
-  ASSERT_NE(holder_.Find(token_), nullptr);
-  Disconnect();
-  EXPECT_EQ(told_.reason, LossReason::kClosed);
-  Pass(answers_.at(kFirst).lease_end - now_ - absl::Milliseconds(1));
-  EXPECT_EQ(Count(kRelease), 0);
-  Pass(absl::Milliseconds(1));
-  ASSERT_EQ(Count(kRelease), 1);
-  EXPECT_EQ(agents_.at(Last(kRelease).link), 0);
-}
-
 TEST_F(LeaseHolderTest, ARevokedLockIsReleasedOnlyByItsApplication) {
   Hold();
   Answer(Last(kAwaitNotices), {.answer = {.outcome = Outcome::kOk},
@@ -270,19 +208,6 @@ TEST_F(LeaseHolderTest, ARefusedCopyIsCancelledThoughItsRetryFailsOtherwise) {
   EXPECT_EQ(answers_.at(kFirst).outcome, Outcome::kNotHeld);
   EXPECT_EQ(Last(kRelease).request.idempotency_key,
             Last(kAcquire).request.idempotency_key);
-}
-
-TEST_F(LeaseHolderTest,
-       SilentConnectionsToAnOldAgentMakeRoomOnceNothingIsHeld) {
-  is_local_ = true;
-  greetings_[0].version = 0;
-  down_ = {1};
-  Ask(absl::Hours(1));
-  for (size_t i = 0; i <= AgentChooser::kLinksPerAgentMax; ++i) {
-    silent_.insert(holder_.chooser().active()->id);
-    Pass(absl::Seconds(10));
-    EXPECT_FALSE(silent_.contains(Last(kAcquire).link)) << i;
-  }
 }
 
 TEST_F(LeaseHolderTest, AReleaseGoesOnAfterItsAnswer) {
@@ -377,7 +302,7 @@ TEST_F(LeaseHolderTest, AnAdministratorsRequestIsNotRepeated) {
   Submit(2, TransferLeaderRequest{member});
   EXPECT_EQ(Last(kKick).request.member, member.ToString());
   EXPECT_EQ(Last(kTransferLeader).request.member, member.ToString());
-  adapter_.OnDisconnected(now_, Last(kKick).link, "gone", holder_);
+  holder_.OnDisconnected(now_, Last(kKick).link, "gone");
   Pass(absl::Seconds(1));
   EXPECT_EQ(Count(kKick) + Count(kTransferLeader), 2U);
   EXPECT_EQ(answers_.at(kFirst).outcome, Outcome::kUnknown);
@@ -386,31 +311,9 @@ TEST_F(LeaseHolderTest, AnAdministratorsRequestIsNotRepeated) {
 TEST_F(LeaseHolderTest, AnAgentThatRefusesAGreetingIsLeft) {
   Ask();
   const LinkId link = Last(kAcquire).link;
-  adapter_.OnReply(now_, link, {.id = AgentChooser::kGreetingId}, holder_);
+  holder_.OnReply(now_, link, {.id = AgentChooser::kGreetingId});
   Turn();
   EXPECT_NE(Last(kAcquire).link, link);
-}
-
-// The connection to a local agent of an earlier release stays open.
-TEST_F(LeaseHolderTest, AGrantThatItHasReturnedIsNotHandedOut) {
-  is_local_ = true;
-  greetings_[0].version = 0;
-  Ask(kLease);
-  const Seen first = Last(kAcquire);
-  Submit(2, WatchRequest{.key = "key", .wait = kLease});
-  const Seen watch = Last(kWatch);
-  silent_.insert(first.link);
-  Pass(absl::Seconds(3));
-  const Seen second = Last(kAcquire);
-  ASSERT_NE(second.link, first.link);
-  EXPECT_EQ(Last(kWithdraw).request.withdrawn, watch.request.id);
-  EXPECT_EQ(Count(kWithdraw), 1U);
-  Grant(first, kLease, /*is_portable=*/false);
-  EXPECT_EQ(Last(kRelease).link, first.link);
-  Grant(second, kLease, /*is_portable=*/false);
-  EXPECT_FALSE(answers_.contains(kFirst));
-  EXPECT_NE(Last(kAcquire).request.idempotency_key,
-            first.request.idempotency_key);
 }
 
 TEST_F(LeaseHolderTest, AGrantCannotBeUsedBeforeItIsHandedOut) {
@@ -686,102 +589,14 @@ TEST_F(LeaseHolderTest, AReleaseBindsItToAFailedAgentOnlyUntilTheTimeout) {
 }
 
 TEST_F(LeaseHolderTest, TheRenewalOfALostLockIsNotRepeated) {
-  greetings_[0].version = 0;
-  Ask();
-  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
+  Hold();
   Submit(2, RenewRequest{"key", token_, absl::Hours(1)});
-  ASSERT_EQ(Count(kRenew), 1);
+  ASSERT_EQ(Count(kRenew) + Count(kRenewMany), 1);
+  Notify({.outcome = Outcome::kNotHeld});
+  ASSERT_EQ(told_.belief, Belief::kLost);
   Disconnect();
-  EXPECT_EQ(told_.belief, Belief::kLost);
   EXPECT_EQ(Count(kRenew) + Count(kRenewMany), 1);
   EXPECT_EQ(OutcomeOf(2), Outcome::kNotHeld);
-}
-
-TEST_F(LeaseHolderTest, AnOldAgentIsCheckedAndHasOneListenerForEachLock) {
-  greetings_[0].version = 0;
-  const AgentReply promise = {.answer = {.outcome = Outcome::kOk},
-                              .belief = kLease};
-  Ask();
-  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
-  Pass(absl::Milliseconds(19));
-  EXPECT_EQ(Count(kAwaitRevocation), 0);
-  Pass(absl::Seconds(1));
-  Answer(Last(kCheck), promise);
-  EXPECT_EQ(Count(kRenew), 0) << "the lease is long enough";
-  Submit(2, RenewRequest{"key", token_, kLease});
-  Fail(kRenew, Outcome::kOk);
-  EXPECT_EQ(Count(kCheck), 2) << "its renewals promise nothing";
-  Answer(Last(kCheck), promise);
-  EXPECT_EQ(answers_.at(RequestId(2)).lease_end, now_ + absl::Seconds(4));
-  Answer(Last(kAwaitRevocation),
-         {.answer = {.outcome = Outcome::kOk}, .loss = LossReason::kRevoked});
-  EXPECT_EQ(told_.reason, LossReason::kRevoked);
-  Answer(Last(kCheck), promise);
-  Pass(absl::Milliseconds(20));
-  EXPECT_EQ(Count(kAwaitRevocation) + Count(kAwaitNotices), 1);
-  EXPECT_EQ(Count(kAwaitLoss), 1);
-  Submit(3, AcquireRequest{"other", absl::Hours(1), kLease});
-  holder_.Withdraw(now_, RequestId(3));
-  Submit(4, ListMembersRequest());
-  EXPECT_EQ(Count(kRelease), 0) << "it knows no cancellations";
-  EXPECT_EQ(Count(kListMembers), 1);
-}
-
-TEST_F(LeaseHolderTest, ALockThatAnOldAgentLacksIsRenewedThere) {
-  greetings_[0].version = 0;
-  Ask();
-  Grant(Last(kAcquire), absl::Seconds(8));
-  Pass(absl::Seconds(2));
-  Fail(kCheck, Outcome::kUnavailable);
-  Pass(absl::Milliseconds(50));
-  EXPECT_TRUE(Last(kRenew).request.release_on_disconnect);
-}
-
-TEST_F(LeaseHolderTest, TheRenewalOfAJobAtAnOldAgentBindsNothing) {
-  greetings_[0].version = 0;
-  holder_ = LeaseHolder({.role = HolderRole::kJob});
-  Hold();
-  Pass(absl::Milliseconds(500));
-  const LocalRequest renewal = Last(kRenew).request;
-  EXPECT_FALSE(renewal.release_on_disconnect || renewal.keep_renewed);
-}
-
-TEST_F(LeaseHolderTest, AWriteIsNotRepeatedAtAnAgentThatIgnoresItsNumber) {
-  greetings_[1].version = 0;
-  orders_writes_ = true;
-  Hold();
-  Submit(2, SetValueRequest{"key", token_, "v"});
-  Disconnect();
-  Grant(Last(kRenew));
-  Pass(absl::Milliseconds(100));
-  EXPECT_EQ(OutcomeOf(2), Outcome::kUnknown);
-  EXPECT_EQ(Count(kSetValue), 1);
-}
-
-TEST_F(LeaseHolderTest, ARepeatedWriteDoesNotLetAnotherOvertakeTheLatest) {
-  greetings_[1].version = 0;
-  orders_writes_ = true;
-  Hold();
-  std::vector<Seen> writes;
-  for (const uint64_t number : {2U, 3U, 4U}) {
-    Submit(number, SetValueRequest{"key", token_, absl::StrCat(number)});
-    writes.push_back(Last(kSetValue));
-  }
-  const AgentReply done = {.answer = {.outcome = Outcome::kOk}};
-  const AgentReply refused = {.answer = {.outcome = Outcome::kUnavailable}};
-  Answer(writes[2], done);
-  Answer(writes[0], refused);
-  Confirm(kLease);
-  Pass(absl::Milliseconds(100));
-  ASSERT_EQ(Count(kSetValue), 4);
-  Answer(Last(kSetValue), done);
-
-  Answer(writes[1], refused);
-  Disconnect();
-  Grant(Last(kRenew));
-  Pass(absl::Milliseconds(100));
-  EXPECT_EQ(Count(kSetValue), 4) << "this agent ignores the numbers";
-  EXPECT_EQ(OutcomeOf(3), Outcome::kUnavailable);
 }
 
 TEST_F(LeaseHolderTest, AScriptLeavesItsLockToTheAgent) {
