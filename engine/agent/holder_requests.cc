@@ -192,7 +192,7 @@ bool HolderRequests::Rebind(GrantTerms::Binding binding, Custody& custody) {
     return true;
   }
   core_.NameBy(custody, requester_.client.id);
-  // A client of 0.9.1 counts on any other lock to end with its connection.
+  // A lock that cannot move still ends with its connection.
   if (!is_live && custody.is_portable()) core_.Bind(custody, ConnectionId());
   return true;
 }

@@ -133,14 +133,13 @@ struct LocalRequest {
   bool is_forced = false;
   // kAcquire: if it is not zero, a kRelease is refused unless it has the same.
   // Tokens and owners cannot serve for that, because every list shows them.
-  // Agents of 0.9.0 ignore it.
   uint64_t secret = 0;
   // kAcquire: asks for a lock that outlives this agent (tools/docs/leases.md).
   // Other operations: the lock may have been taken at another agent, by the
   // same caller with the same `secret`. kRenew then moves it here, and takes
   // `release_on_disconnect` and `keep_renewed` as kAcquire does; its ttl may be
   // zero, for that of the grant. kRelease works at any agent. The rest answer
-  // kUnavailable until the lock has moved. Agents of 0.9.0 ignore it.
+  // kUnavailable until the lock has moved.
   bool is_portable = false;
   // A portable kAcquire that repeats the text of an earlier one, while that one
   // waits or holds the lock, replaces it or gets its grant. A portable

@@ -348,11 +348,7 @@ std::vector<Custody> SharedLeases::TakePage(AgentCore& core, RequestId request,
   lease->page = RequestId();
   const auto departed = std::exchange(lease->departed, {});
   std::vector<LockInfo>& rows = answer.locks;
-  // A leader before 0.12.0 lists the anchor itself.
-  if (answer.outcome != Outcome::kOk ||
-      (!rows.empty() && IsAnchor(rows.front().key))) {
-    return {};
-  }
+  if (answer.outcome != Outcome::kOk) return {};
   const Custody& anchor = *core.grants.Find(anchor_token);
   GrantTerms terms = anchor.terms;
   terms.attempt = 0;

@@ -20,7 +20,6 @@ bool Merge::GivesWay(Rank first, Rank second) {
     return stake == kAbandoned;
   if (stake == kProtected || stake == kSuccessor) return false;
   if (stake == kNothing && second.use.stake == kProtected) return true;
-  if (first.use.age == 0 || second.use.age == 0) first.use = second.use = {};
   // Whatever its size, a newcomer has nothing to lose.
   const auto is_newcomer = [](const ClusterUse& own, const ClusterUse& other) {
     return !own.is_used && other.is_used && own.age < other.age;
@@ -131,13 +130,12 @@ std::vector<MergeAnswer> Merge::TakeAnswers(const Standing& ours) {
   std::vector<MergeAnswer> answers;
   for (const auto& [cluster, guest] : guests_) {
     if (guest.welcome > ours.welcome) continue;
-    answers.push_back(
-        {.guest = cluster,
-         .host = ours.cluster,
-         .number = guest.question.number,
-         .voters = static_cast<uint32_t>(ours.voters),
-         .welcome = guest.welcome,
-         .use = guest.question.use.age == 0 ? ClusterUse() : ours.use});
+    answers.push_back({.guest = cluster,
+                       .host = ours.cluster,
+                       .number = guest.question.number,
+                       .voters = static_cast<uint32_t>(ours.voters),
+                       .welcome = guest.welcome,
+                       .use = ours.use});
   }
   for (const MergeAnswer& answer : answers) guests_.erase(answer.guest);
   return answers;

@@ -8,8 +8,7 @@
 namespace cachalot {
 namespace {
 
-// Only an operator's backup has no position. Releases before 0.13.0 do not say
-// more.
+// Only an operator's backup has no position.
 bool IsOrdered(const ValueOffer& offer) {
   return !offer.end.cluster.IsNone() &&
          (offer.is_ordered || offer.end.index == LogIndex());

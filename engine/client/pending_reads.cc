@@ -92,13 +92,6 @@ bool PendingReads::OnResult(ClientCore& core, FastInstant now,
     return true;
   }
   watches_.erase(pending.request);
-  // A leader before 0.11.0 reads this request as a ListMembersRequest.
-  if (std::holds_alternative<FinalizeUpgradeRequest>(pending.read.what) &&
-      !result.members.empty()) {
-    core.Respond(pending.request, Outcome::kRefused,
-                 "the leader runs an older release; upgrade all members first");
-    return false;
-  }
   CopyResult(result,
              core.Respond(pending.request, result.outcome, result.text));
   if (!IsList(pending.read) || other_count() < kListsAtATime) return false;

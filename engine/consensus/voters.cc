@@ -69,8 +69,7 @@ class Eligibility {
     if (profile.keeps_log) return true;
     if (has_enough_durable_ || (is_on_disks_ && !h.may_lack_log)) return false;
     if (IsLongLived(profile) || profile.is_preferred) return true;
-    return !has_enough_lasting_ &&
-           !(bars_applications_ && profile.is_announced);
+    return !has_enough_lasting_ && !bars_applications_;
   }
 
  private:
@@ -196,10 +195,7 @@ std::vector<Voter> ChooseAmong(
 
 int RankOf(const Profile& profile) {
   if (profile.declines) return 0;
-  // A member of 0.9.0 may be an agent.
-  const int kind = profile.is_agent || profile.is_founder ? 3
-                   : profile.is_announced                 ? 1
-                                                          : 2;
+  const int kind = profile.is_agent || profile.is_founder ? 3 : 1;
   return (profile.keeps_log ? 8 : 0) + (profile.is_preferred ? 4 : 0) + kind;
 }
 

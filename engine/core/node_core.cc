@@ -80,11 +80,9 @@ std::optional<Address> NodeCore::AddressOf(NodeId id) const {
 Profile NodeCore::FindProfile(NodeId id) const {
   if (id == identity.node) return profile;
   if (const Profile* const profile = roster.Find(id)) return *profile;
-  return {.is_announced = true,
-          .keeps_log = profile.keeps_log,
+  return {.keeps_log = profile.keeps_log,
           .is_agent = profile.is_agent || profile.is_founder,
-          .features = profile.features,
-          .relays = profile.relays};
+          .features = profile.features};
 }
 
 std::string NodeCore::FindRelease(NodeId id) const {

@@ -31,12 +31,6 @@ Profile ProfileOf(const NodeOptions& options) {
 void Roster::Hear(const Envelope& envelope, bool on_stream,
                   absl::FunctionRef<bool(NodeId)> is_needed) {
   Profile profile = envelope.profile;
-  if (!profile.is_announced) {
-    // A member of 0.9.0 reports its promises only if it keeps its log, and only
-    // on streams.
-    if (!on_stream) return;
-    profile = {.keeps_log = envelope.from_promised != Promised()};
-  }
   if (profiles_.size() >= 2 * limits::kMembersMax) {
     absl::erase_if(profiles_,
                    [&](const auto& known) { return !is_needed(known.first); });

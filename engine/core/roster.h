@@ -26,8 +26,7 @@ struct VoterReport {
 // What this node knows of other members beyond the member list: their profiles,
 // who has voted recently, and which voters the leader finds failing.
 //
-// A profile is taken only from the member's own messages. It is not gossiped,
-// because members of 0.9.0 would drop it from the facts that they relay.
+// A profile is taken only from the member's own messages.
 class Roster {
  public:
   // Records the sender's profile. At twice limits::kMembersMax profiles, only

@@ -214,7 +214,7 @@ void SplitResolver::OrderDissolution(NodeCore& core, ClusterId into) {
 Merge::Standing SplitResolver::StandingBeside(const NodeCore& core,
                                               ClusterId other) const {
   Merge::Standing ours = FindStanding(core);
-  // Releases before 0.12.0 know no stake, so the rank says the same.
+  // The rank says the same as the stake, for a cluster that merges by rank.
   if (other == order_.into && core.now.slow < order_.until) {
     ours.voters = 0;
     ours.use = {.age = 1, .stake = Stake::kAbandoned};
@@ -346,7 +346,7 @@ void SplitResolver::Decide(NodeCore& core, RequestRouter& router,
   const Merge::Standing ours = StandingBeside(core, answer.host);
   const std::optional<EndCluster> end = merge_.Receive(ours, answer);
   if (!end.has_value()) return;
-  // That rank is for older releases. SuccessorClaims checks the claim.
+  // A rank proves nothing. SuccessorClaims checks the claim.
   if (answer.use.stake == Stake::kSuccessor &&
       ours.use.stake != Stake::kAbandoned)
     return;
@@ -376,7 +376,7 @@ bool SplitResolver::SettleMerge(NodeCore& core) {
     for (MergeAnswer& answer : merge_.TakeAnswers(FindStanding(core))) {
       const Merge::Standing ours = StandingBeside(core, answer.guest);
       answer.voters = static_cast<uint32_t>(ours.voters);
-      if (answer.use.age != 0) answer.use = ours.use;
+      answer.use = ours.use;
       SendAcross(core, answer.guest, answer);
     }
   }

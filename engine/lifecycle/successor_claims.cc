@@ -20,7 +20,7 @@ void IntroduceAcross(NodeCore& core, Admission& admission,
 }
 
 // A cluster that was recovered from a clone is stored as a past one without
-// votes or flags, which older releases keep and do not act on.
+// votes or flags.
 bool IsRefuted(const Memory& memory, ClusterId claimant) {
   return absl::c_linear_search(memory.past, PastCluster{.cluster = claimant});
 }

@@ -51,15 +51,6 @@ Backup::Use UseOfValues(ClusterDissolved::Reason reason) {
   return reason == kOldState ? Backup::Use::kOutdated : Backup::Use::kSalvaged;
 }
 
-// A leader before 0.11.0 lists the members without their releases.
-void AddReleases(const NodeCore& core, Replies& replies) {
-  for (ReadResult& read : replies.reads) {
-    for (MemberInfo& member : read.members) {
-      if (member.release.empty()) member.release = core.FindRelease(member.id);
-    }
-  }
-}
-
 }  // namespace
 
 // --- Events -----------------------------------------------------------------
@@ -411,7 +402,6 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
             }
           },
           [&](Replies&& m) {
-            AddReleases(core_, m);
             router_.OnReplies(core_, from, m, origin.is_relayed);
           },
           [&](Redirect&& m) {

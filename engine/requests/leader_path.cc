@@ -58,10 +58,6 @@ void LeaderPath::NoteAnswer(NodeCore& core, NodeId from, bool is_relayed) {
 void LeaderPath::Fire(NodeCore& core) {
   const SlowInstant now = core.now.slow;
   if (NextDeadline() > now) return;
-  if (!core.FindProfile(leader_).relays) {
-    // Its profile may have been unknown when the relay was chosen.
-    return NoteAnswer(core, leader_, /*is_relayed=*/false);
-  }
   if (next_test_ <= now) {
     core.out.Send({.to = leader_, .message = Forward()});
     next_test_ = is_cut_ ? now + RetestInterval() : SlowInstant::Never();
@@ -90,9 +86,8 @@ void LeaderPath::Fire(NodeCore& core) {
 NodeId LeaderPath::ChooseRelay(NodeCore& core) const {
   std::vector<NodeId> relays;
   for (const auto& [id, fact] : core.membership.others()) {
-    const Profile* const profile = core.roster.Find(id);
     if (id != leader_ && fact.state <= MemberState::kSuspect &&
-        profile != nullptr && profile->relays) {
+        core.roster.Find(id) != nullptr) {
       relays.push_back(id);
     }
   }

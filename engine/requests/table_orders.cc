@@ -60,8 +60,7 @@ void TableOrders::Fire(NodeCore& core, bool has_values, Actions& actions) {
     } else if (order.answer_by <= now) {
       actions.emplace_back(AnswerOrder(
           order.request, Outcome::kUnknown,
-          is_quarantined ? "the cluster is still restoring values, or a voter "
-                           "runs a release before 0.10.0; try again"
+          is_quarantined ? "the cluster is still restoring values; try again"
                          : "no leader answered in time; try again"));
     }
     return is_done || order.answer_by <= now;

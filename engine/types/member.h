@@ -31,7 +31,7 @@ struct MemberInfo {
   MemberState state = MemberState::kAlive;
   MemberRole role = MemberRole::kMember;
   std::string zone;     // empty if it names none, or has not been heard
-  std::string release;  // "0.11.0"; empty if it has not been heard
+  std::string release;  // "0.13.0"; empty if it has not been heard
 
   friend bool operator==(const MemberInfo&, const MemberInfo&) = default;
 };

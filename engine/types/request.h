@@ -160,8 +160,7 @@ struct ListLocksRequest {
   uint32_t limit = 0;  // at most so many; 0 or above the maximum: the maximum
   ListOrder order = ListOrder::kByKey;
   // For agents. If set, the list has the grants above `after_token` that are
-  // attached to this anchor, by token and with all their keys. A leader before
-  // 0.12.0 ignores it.
+  // attached to this anchor, by token and with all their keys.
   FencingToken anchor;
 
   friend bool operator==(const ListLocksRequest&,
@@ -323,7 +322,7 @@ struct LockInfo {
   std::string waits_for;
   // The user, host and process that acquired the lock, or the certificate, and
   // how long ago it was granted. For display only. Empty and zero in refusals,
-  // and for locks from before the cluster was upgraded from 0.9.0.
+  // and for locks that were granted without kFeatureFairClaims.
   std::string client;
   absl::Duration held_for;
   // The ttl with which a portable grant was acquired; zero for other grants. A

@@ -68,8 +68,7 @@ struct Configuration {
   // The cluster has not chosen its first features yet.
   bool is_new = false;
   // When the pending upgrade is finalized, or zero, and the last term whose
-  // leader has confirmed that. Older releases drop these three fields, which
-  // only postpones features (R13 of engine/membership/README.md).
+  // leader has confirmed that. See R13 of engine/membership/README.md.
   ClusterTime finalize_at;
   Term scheduled_in;
 

@@ -28,8 +28,8 @@ namespace cachalot {
 // The protocol version of this build. Messages of other versions are refused as
 // such (Unimplemented), not as malformed.
 inline constexpr uint16_t kProtocolVersion = 8;
-// Sent in its place if Envelope::needs is set. Release 0.9.0 does not read that
-// field, but refuses this version.
+// Sent in its place if Envelope::needs is set, so that a member that does not
+// read that field refuses the message.
 inline constexpr uint16_t kGatedProtocolVersion = 0x8000 | kProtocolVersion;
 
 std::string Encode(const Envelope& envelope);

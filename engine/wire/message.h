@@ -101,8 +101,7 @@ struct ValueOffer {
   LogEnd end;  // without a cluster: there is no offer
   // Those that had ended before the log's began. At most Memory::kPastMax.
   std::vector<ClusterId> earlier_clusters;
-  bool is_empty = false;  // there are no values, so all were erased
-  // Releases before 0.13.0 send none of the following.
+  bool is_empty = false;    // there are no values, so all were erased
   bool is_ordered = false;  // an operator has chosen these values
   uint64_t source = 0;      // RestoreValues::source
   uint64_t checksum = 0;    // of the values
@@ -117,8 +116,7 @@ struct ValueOffer {
 };
 
 // What a process without a cluster knows about the orders to bootstrap one
-// (engine/birth/README.md, "Durable clusters"). Releases before 0.13.0 send
-// none of it.
+// (engine/birth/README.md, "Durable clusters").
 struct BootstrapClaim {
   // The sender may bootstrap a cluster without other founders.
   bool is_sole_founder = false;
@@ -231,7 +229,7 @@ struct ClusterMet {
 // What tells a working cluster from a newcomer (engine/birth/README.md, B10).
 struct ClusterUse {
   enum class Stake : uint8_t {
-    kRanked,     // OnSplit::kMerge, or a release before 0.12.0
+    kRanked,     // OnSplit::kMerge
     kNothing,    // it ends for a protected cluster
     kProtected,  // it does not end
     kAbandoned,  // DissolutionOrdered
@@ -239,8 +237,7 @@ struct ClusterUse {
   };
 
   bool is_used = false;  // it has a lock or a value
-  // Rises by one when its cluster time doubles. Zero if a release before 0.11.0
-  // has sent or carried the message.
+  // Rises by one when its cluster time doubles.
   uint8_t age = 0;
   Stake stake = Stake::kRanked;
 

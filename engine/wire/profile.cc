@@ -8,7 +8,6 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/check.h"
 #include "engine/base/version.h"
-#include "engine/types/features.h"
 
 namespace cachalot {
 namespace {
@@ -48,20 +47,10 @@ uint32_t OwnRelease() {
 }
 
 std::string ReleaseOf(const Profile& profile) {
-  if (const uint32_t release = profile.release; release != 0) {
-    return absl::StrCat(release >> 16, ".", release >> 8 & 255, ".",
-                        release & 255);
-  }
-  switch (profile.features) {
-    case 0:
-      return "0.9.0";
-    case kFeaturesOfRelease091:
-      return "0.9.1";
-    case kFeaturesOfRelease0100:
-      return "0.10.0";
-    default:
-      return "";
-  }
+  const uint32_t release = profile.release;
+  if (release == 0) return "";
+  return absl::StrCat(release >> 16, ".", release >> 8 & 255, ".",
+                      release & 255);
 }
 
 }  // namespace cachalot

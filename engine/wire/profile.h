@@ -9,7 +9,7 @@ namespace cachalot {
 // What a member says about itself in every message. The leader chooses voters
 // and enables features by it (engine/membership/README.md, R12 and R13).
 struct Profile {
-  // False for release 0.9.0, which sends no profile.
+  // Every member sets this and `relays`, because members of 0.13.0 read them.
   bool is_announced = false;
   bool keeps_log = false;
   bool is_agent = false;
@@ -23,8 +23,8 @@ struct Profile {
   bool relays = false;
   bool is_in_leader_zone = false;  // NodeOptions::leader_zone
   std::string zone;                // only on streams: datagrams have no room
-  // The three numbers of the release, a byte each. Zero before 0.11.0, and in a
-  // message that IsRoutine().
+  // The three numbers of the release, a byte each. Zero in a message that
+  // IsRoutine().
   uint32_t release = 0;
   bool has_disk_problem = false;  // DiskChecked; only on streams
 
@@ -37,7 +37,7 @@ Profile ToProfile(uint8_t flags, uint32_t features);
 
 // Profile::release of this program.
 uint32_t OwnRelease();
-// "0.11.0"; empty if the profile does not tell.
+// "0.13.0"; empty if the profile does not tell.
 std::string ReleaseOf(const Profile& profile);
 
 }  // namespace cachalot

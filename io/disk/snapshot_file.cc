@@ -78,13 +78,6 @@ bool IsOnlyWriter(int file, const std::string& path) {
          opened.st_ino == named.st_ino;
 }
 
-bool IsBeingWritten(const std::string& path) {
-  const FileDescriptor file(
-      open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  return file.is_open() && flock(file.get(), LOCK_SH | LOCK_NB) != 0 &&
-         errno == EWOULDBLOCK;
-}
-
 absl::Status OtherWriter(const std::string& path) {
   return absl::UnavailableError(
       absl::StrCat("cannot write ", Escape(path),
@@ -122,8 +115,6 @@ absl::Status SaveSnapshotFile(
     const std::string& path, absl::string_view cluster_name,
     const Backup& backup,
     const std::function<absl::Status()>& before_replacing) {
-  // The draft of 0.11.0. Unless it is locked, it may be a file of the user's.
-  if (IsBeingWritten(path + ".new")) return OtherWriter(path);
   return ReplaceFile(path, path + ".cachalot-draft",
                      EncodeBackup(cluster_name, backup), before_replacing);
 }

@@ -25,8 +25,6 @@ namespace cachalot {
 //   orphaned-values.CLUSTER.HASH              one of StateChange::orphans
 //   orphaned-values.CLUSTER.HASH.unrestored   the same, of `snapshot restore`
 //
-// Releases before 0.11.0 read `values`, and ignore the other files.
-//
 // For one thread at a time, except for unclaimed(). All errors are those of
 // DiskError() and DecodeBackup().
 class ValueFiles {

@@ -268,7 +268,7 @@ AgentStatus NodeDriver::Status() {
   if (node.is_restoring()) {
     status.problems.emplace_back(
         "this member is restoring the values of an earlier cluster, which "
-        "needs a quorum, and release 0.10.0 or later on all voters");
+        "needs a quorum");
   }
   if (status.upgrade.state == UpgradeStatus::State::kFinal &&
       !status.upgrade.older.empty() && status.survival.deaths == 0) {

@@ -43,7 +43,6 @@ struct MemoryStatus {
 // The order without which a member with a data directory does not continue.
 struct OrderStatus {
   // "none", "init", "recovery", "source", "dissolution" or "end_of_restore".
-  // Empty: the agent runs a release before 0.13.0.
   std::string kind;
   std::string command;  // such as "cachalot init"; empty if none is awaited
   std::string text;     // what was found and what to do; empty likewise
@@ -110,8 +109,7 @@ struct AgentStatus {
   std::vector<std::string> problems;
   std::vector<LimitUse> limits;
   Measures measures;
-  // No token that was granted so far is above it. None: the agent runs a
-  // release before 0.10.0.
+  // No token that was granted so far is above it.
   FencingToken token_bound;
   absl::Duration token_lead;  // how far tokens are ahead of the wall clock
   std::string zone;           // empty: it names none
@@ -120,7 +118,7 @@ struct AgentStatus {
   absl::Duration stalled;
   absl::Duration election_timeout;  // in force
   absl::Duration round_trip;  // from this voter to a quorum; zero: unknown
-  std::string release;        // empty before 0.11.0
+  std::string release;
   UpgradeStatus upgrade;
   // The files with values that no running cluster is known to have.
   std::vector<std::string> orphaned_values;

@@ -92,7 +92,7 @@ enum class LogEvent : uint8_t {
   kDescriptorsShort,
   kLocalClientRefused,
   kAccessDenied,
-  // Since 0.9.0. New events go to the end, so that no value changes.
+  // New events go to the end, so that no value changes.
   kDurabilityReduced,
   kFilesRestored,
   kValuesRestored,

@@ -38,7 +38,7 @@ struct Measures {
   int64_t clock_drift_ppm = 0;
   int64_t certificate_end = 0;  // in seconds since 1970; 0: it has none
   int64_t revocations = 0;      // that its callers have ordered
-  // From when it warns of certificate_end; 0 at an agent of 0.10.0.
+  // From when it warns of certificate_end.
   int64_t certificate_warning = 0;
 
   // Calls `visit` with each number. The local protocol has them in this order,

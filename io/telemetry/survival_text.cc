@@ -101,10 +101,7 @@ std::string DescribeOutage(const Outage& outage) {
 }
 
 std::string WithoutQuorumDetails(absl::string_view text) {
-  // The second is the wording of a 0.9.0 agent.
-  const size_t begin =
-      std::min(text.find(absl::StrCat(kQuorumLost, " for ")),
-               text.find("the majority of the voters is lost: "));
+  const size_t begin = text.find(absl::StrCat(kQuorumLost, " for "));
   if (begin == absl::string_view::npos) return std::string(text);
   return absl::StrCat(text.substr(0, begin), kQuorumLost);
 }
@@ -195,9 +192,7 @@ std::string DescribeSplit(const SplitFound& split) {
   if (split.merges)
     return absl::StrCat(
         both, "; one dissolves automatically. If neither does, run ", kRemedy);
-  return absl::StrCat(
-      both, "; neither dissolves automatically. Run ", kRemedy,
-      " (before release 0.12.0, run \"cachalot leave\" for all its members)");
+  return absl::StrCat(both, "; neither dissolves automatically. Run ", kRemedy);
 }
 
 std::string DescribeDuplicate(const Address& address) {

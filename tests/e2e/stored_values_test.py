@@ -108,7 +108,7 @@ class StoredValuesTest(RunbookTest):
             self.assertIn(cause, result.stderr)
             self.assertEqual(values_in(self.backup), {"kept": "n1"})
 
-        with open(f"{self.backup}.new", "w") as other_writer:
+        with open(f"{self.backup}.cachalot-draft", "w") as other_writer:
             fcntl.flock(other_writer, fcntl.LOCK_EX)
             assert_refused(agent, "another process")
         rules.write_text("user:* administer *\nuser:* acquire kept\n")

@@ -87,7 +87,6 @@ TEST(MergeTest, OnlyAnUnusedYoungerClusterGivesWayToASmallerOne) {
   EXPECT_TRUE(Merge::GivesWay({kA, 3, {.is_used = false, .age = 8}}, single));
   EXPECT_FALSE(Merge::GivesWay({kA, 3, {.is_used = true, .age = 8}}, single));
   EXPECT_FALSE(Merge::GivesWay({kA, 3, {.is_used = false, .age = 9}}, single));
-  EXPECT_FALSE(Merge::GivesWay({kA, 3}, single)) << "of an older release";
 }
 
 TEST(MergeTest, TheGuestEndsOnceTheHostHasCommittedItsWelcome) {

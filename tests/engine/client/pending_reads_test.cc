@@ -56,15 +56,6 @@ TEST_F(PendingReadsTest, TheAnswerCarriesTheResult) {
   EXPECT_THAT(answer.values, ElementsAre("v"));
 }
 
-TEST_F(PendingReadsTest, AnOldLeaderDoesNotFinalizeAnUpgrade) {
-  for (const bool is_old : {true, false}) {
-    const RequestId request = lone_.Submit(FinalizeUpgradeRequest());
-    AnswerLast({.members = std::vector<MemberInfo>(is_old ? 1 : 0)});
-    EXPECT_EQ(lone_.OutcomeOf(request),
-              is_old ? Outcome::kRefused : Outcome::kOk);
-  }
-}
-
 TEST_F(PendingReadsTest, RetriesBackOffUntilTheLeaderChanges) {
   lone_.Submit(GetRequest{"a"});
   for (const int factor : {1, 2, 4})

@@ -79,27 +79,6 @@ TEST_F(DetourTest, ItEndsWhenTheLinkIsMended) {
   EXPECT_EQ(cluster_.Ask(3, Try("b")).outcome, Outcome::kOk);
 }
 
-// A leader whose profile is unknown is assumed to read parcels.
-TEST_F(DetourTest, ItEndsWhenTheLeaderTurnsOutToBeOfAnOlderRelease) {
-  ASSERT_EQ(cluster_.Ask(3, Try("a")).outcome, Outcome::kOk);
-  ASSERT_EQ(cluster_.node(3).Diagnose().relay, "n2");
-  std::string frame;
-  cluster_.filter = [&](int from, const Address& to, const std::string& bytes) {
-    if (from == 1 && to == TestCluster::AddressOf(3) &&
-        std::holds_alternative<Ping>(Decode(bytes).value().message)) {
-      frame = bytes;
-    }
-    return std::set{from, int{to.ip.back()}} != std::set{1, 3};
-  };
-  ASSERT_TRUE(cluster_.RunUntil([&] { return !frame.empty(); }));
-  Envelope envelope = Decode(frame).value();
-  envelope.profile.relays = false;
-  Hand(3, Encode(envelope), /*signer=*/1);
-  cluster_.CutOff(3);
-  cluster_.Run(absl::Milliseconds(1100));
-  EXPECT_EQ(cluster_.node(3).Diagnose().relay, "");
-}
-
 TEST_F(DetourTest, AMemberLeavesThroughAnother) {
   cluster_.Run(absl::Seconds(5));
   cluster_.Deliver(3, LeaveRequested{});

@@ -44,8 +44,7 @@ TEST_F(LeaderPathTest, TriesTheWitnessFirstAndThenAnotherRelay) {
   EXPECT_TRUE(!path_.is_cut() && core_.detours.own_relay().IsNone());
 }
 
-TEST_F(LeaderPathTest, BothTheRelayAndTheLeaderMustUnderstandParcels) {
-  Meet({3}, {.is_announced = true});
+TEST_F(LeaderPathTest, TheRelayIsALiveMemberThatHasBeenHeard) {
   Meet({4});
   HearOf(Fact(4, MemberState::kLeft));
   HearOf(Fact(5));
@@ -53,8 +52,6 @@ TEST_F(LeaderPathTest, BothTheRelayAndTheLeaderMustUnderstandParcels) {
   EXPECT_FALSE(AsksAgain());
   Meet({6});
   EXPECT_EQ(RelayAfterSilence(), Id(6));
-  Announce(2, {.is_announced = true});
-  EXPECT_TRUE(RelayAfterSilence().IsNone());
 }
 
 TEST_F(LeaderPathTest, TestsACutPathEachSecondAndReturnsToIt) {

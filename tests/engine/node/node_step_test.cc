@@ -323,15 +323,6 @@ TEST_F(NodeMessagesTest, RelaysNoParcelToItsOwnAddress) {
   EXPECT_EQ(node_->stats().unroutable, 1);
 }
 
-TEST_F(NodeMessagesTest, AddsTheReleasesThatAnOlderLeaderOmits) {
-  Submit(ListMembersRequest());
-  const uint64_t number = TakeSent<Forward>().at(0).reads.at(0).number;
-  Hear(2, Replies{.reads = {
-                      {.number = number, .members = {{kSelf, "n1", At(1)}}}}});
-  EXPECT_EQ(Last<AnswerRequest>().answer.members.at(0).release,
-            ReleaseOf(core_.profile));
-}
-
 TEST_F(NodeMessagesTest, AQuestionOfAnotherClusterIsPassedOnAndNotDropped) {
   Hear(9, MergeQuestion{kForeign, kCluster, 1, 1}, kForeign);
   EXPECT_EQ(TakeReceivers<MergeQuestion>(), "2");

@@ -84,10 +84,6 @@ TEST_F(SenderTest, FrequentAndFullMessagesOmitWhatOthersCarry) {
   };
   hear(rare, /*on_stream=*/true);
   EXPECT_TRUE(hear(full, /*on_stream=*/false) == core_.profile);
-  // It was rolled back to 0.9.0, which announces no profile.
-  const Envelope old = {.from = kSelf, .from_promised = {Term(1)}};
-  EXPECT_TRUE(hear(old, /*on_stream=*/false) == core_.profile);
-  EXPECT_TRUE(hear(old, /*on_stream=*/true) == Profile{.keeps_log = true});
 }
 
 TEST_F(SenderTest, AnIntroductionDescribesTheCluster) {

@@ -37,7 +37,6 @@ TEST_F(ValueFilesTest, PendingValuesKeepTheirUseAndStayUntilTheLogIsSaved) {
     ASSERT_TRUE(
         files_.SaveAdditions({Pending(With("a", use)), Pending({})}).ok());
     EXPECT_EQ(*Reopen(), With("a", use));
-    // Release 0.10.0 would write that file into any cluster.
     EXPECT_EQ(std::filesystem::exists(folder_ + "/values"), use == kOrdered);
   }
   files_.SaveRemovals();

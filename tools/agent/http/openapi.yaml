@@ -54,9 +54,7 @@ paths:
         A line has at most 256 KiB. Past 16,384 open requests, more are refused with 429.
         A query's fields have the JSON types of their schemas.
         The route `withdraw` exists only on a stream. With the body `{"id":7}` it ends the
-        long poll for `events` that has this id, which then gets 503. Agents of 0.10.0
-        respond to it with 404.
-        Agents of 0.9.1 and earlier respond to the upgrade with 404.
+        long poll for `events` that has this id, which then gets 503.
       parameters:
         - {name: Connection, in: header, required: true, schema: {type: string, enum: [Upgrade]}}
         - {name: Upgrade, in: header, required: true, schema: {type: string, enum: [cachalot-json]}}
@@ -726,7 +724,7 @@ components:
           allOf: [{$ref: "#/components/schemas/Duration"}]
         release_on_disconnect: {$ref: "#/components/schemas/ReleaseOnDisconnect"}
         new_secret:
-          description: Replaces the lock's `secret`, in one operation of the cluster. Refused with 400 until the upgrade to 0.11.0 is finalized.
+          description: Replaces the lock's `secret`, in one operation of the cluster.
           allOf: [{$ref: "#/components/schemas/Secret"}]
     CheckRequest:
       type: object

@@ -45,10 +45,7 @@ std::string UpgradeInWords(const UpgradeStatus& upgrade) {
       return "held until `cachalot upgrade finalize`" + pending;
   }
   if (!upgrade.pending.empty()) return "waits for a quorum" + pending;
-  // Only an older agent lists no member, not even itself.
-  return upgrade.members.empty()
-             ? "not known here; ask a voter that runs 0.11.0 or later"
-             : "not known here; ask a voter that has a leader";
+  return "not known here; ask a voter that has a leader";
 }
 
 std::string ReleasesInWords(const UpgradeStatus& upgrade) {

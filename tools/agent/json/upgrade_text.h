@@ -10,7 +10,7 @@ namespace cachalot::tools {
 
 // The state of an upgrade and what is pending, in one escaped line.
 std::string UpgradeInWords(const UpgradeStatus& upgrade);
-// "0.10.0: n3; 0.11.0: n1, n2", escaped.
+// "0.13.0: n3; 0.14.0: n1, n2", escaped.
 std::string ReleasesInWords(const UpgradeStatus& upgrade);
 void WriteUpgrade(JsonWriter& body, const UpgradeStatus& upgrade);
 

@@ -17,8 +17,7 @@ struct JobView {
     kWaiting,
     kRunning,
     kNoRunner,
-    // Its runner writes no status: it is of an older release, or lacks the
-    // right to.
+    // Its runner writes no status, because it lacks the right to.
     kUnreported,
     kRetired,
   };

@@ -149,7 +149,6 @@ void AddMeasures(const Measures& measures, MetricsText& metrics) {
                 "Unix time at which this member's certificate or its "
                 "authority's expires.",
                 measures.certificate_end);
-  if (measures.certificate_warning == 0) return;
   metrics.Gauge("cachalot_certificate_warning_time_seconds",
                 "Unix time from which this member reports that expiry as a "
                 "problem.",

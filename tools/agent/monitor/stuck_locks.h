@@ -16,8 +16,8 @@ struct ContendedLock {
 
 // Locks that have waiters, the longest wait first.
 struct LongestWaits {
-  // From the answer to ListOrder::kLongestWait. Empty if an older release has
-  // answered in the order of the keys.
+  // From the answer to ListOrder::kLongestWait. Empty if it lacks a waiter for
+  // each lock.
   static LongestWaits From(const Answer& answer);
 
   std::vector<ContendedLock> locks;

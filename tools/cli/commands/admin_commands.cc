@@ -59,21 +59,6 @@ std::optional<size_t> CountVoters(const ClientOptions& options) {
   });
 }
 
-// The status of an agent that knows the orders of release 0.10.0. An older one
-// would close the connection without a reason.
-Asked AskRecentAgent(const ClientOptions& options, absl::string_view doing) {
-  Asked asked = AskOrRefuse(options, StatusRequest(), doing);
-  if (asked.reply.has_value() &&
-      asked.reply->status.value_or(AgentStatus()).token_bound.IsNone()) {
-    asked.reply.reset();
-    asked.exit_code = Refuse(options, doing,
-                             {.outcome = Outcome::kRefused,
-                              .text = "the agent runs a release before 0.10.0; "
-                                      "upgrade it, or ask another"});
-  }
-  return asked;
-}
-
 }  // namespace
 
 ExitCode TransferLeader(const ClientOptions& options,
@@ -184,9 +169,7 @@ ExitCode RaiseTokens(const ClientOptions& options,
   constexpr char kDoing[] = "cannot raise the tokens";
   const absl::StatusOr<FencingToken> floor = ParseToken(arguments.token);
   if (!floor.ok()) return Fail(kProgram, floor.status());
-  Asked asked = AskRecentAgent(options, kDoing);
-  if (!asked.reply.has_value()) return asked.exit_code;
-  asked =
+  const Asked asked =
       AskOrRefuse(options, ClusterRequest{RaiseTokensRequest{*floor}}, kDoing);
   if (!asked.reply.has_value()) return asked.exit_code;
   if (options.json) {
@@ -201,9 +184,10 @@ ExitCode RaiseTokens(const ClientOptions& options,
 ExitCode EndQuarantine(const ClientOptions& options,
                        const AdminArguments& arguments) {
   constexpr char kDoing[] = "cannot end the quarantine";
-  Asked asked = AskRecentAgent(options, kDoing);
+  Asked asked = AskOrRefuse(options, StatusRequest(), kDoing);
   if (!asked.reply.has_value()) return asked.exit_code;
-  absl::Duration left = asked.reply->status->quarantine;
+  const AgentStatus status = asked.reply->status.value_or(AgentStatus());
+  absl::Duration left = status.quarantine;
   std::string words = "this agent knows of no quarantine\n";
   if (arguments.yes) {
     asked =
@@ -211,13 +195,13 @@ ExitCode EndQuarantine(const ClientOptions& options,
     if (!asked.reply.has_value()) return asked.exit_code;
     left = absl::ZeroDuration();
     words = "the quarantine is over: the cluster grants locks\n";
-  } else if (asked.reply->status->awaited_order.kind == "end_of_restore") {
+  } else if (status.awaited_order.kind == "end_of_restore") {
     words =
         "No founder sends the rest of the values that the cluster is "
         "restoring.\nNothing has been changed. To open the cluster without "
         "them, if all holders of the earlier cluster have stopped, run: "
         "cachalot end-quarantine --yes\n";
-  } else if (asked.reply->status->awaits_values) {
+  } else if (status.awaits_values) {
     words = absl::StrCat(
         "The cluster is still restoring values, and stays closed for at least ",
         Words(left),

@@ -45,13 +45,11 @@ ExitCode Dissolve(const ClientOptions& options,
   const Asked before = AskOrRefuse(options, StatusRequest(), kDoing);
   if (!before.reply.has_value()) return before.exit_code;
   const AgentStatus status = before.reply->status.value_or(AgentStatus());
-  // An older agent would close the connection without a reason.
   if (status.other_clusters == 0) {
-    return Refuse(
-        options, kDoing,
-        {.outcome = Outcome::kRefused,
-         .text = "this agent reports no other cluster; ask a voter of release "
-                 "0.12.0 or later whose `cachalot status` names one"});
+    return Refuse(options, kDoing,
+                  {.outcome = Outcome::kRefused,
+                   .text = "this agent reports no other cluster; ask a voter "
+                           "whose `cachalot status` names one"});
   }
   const Asked asked = AskOrRefuse(
       options, DissolveRequest{arguments.member, arguments.yes}, kDoing);
@@ -62,8 +60,7 @@ ExitCode Dissolve(const ClientOptions& options,
     return Refuse(options, kDoing,
                   {.outcome = Outcome::kUnknown,
                    .text = "it was not seen to end. Both clusters need a "
-                           "quorum, and this one a leader of release 0.12.0 or "
-                           "later; check `cachalot status`, and try again"});
+                           "quorum; check `cachalot status`, and try again"});
   }
   if (options.json) {
     Json body = {{"outcome", OutcomeName(Outcome::kOk)},

@@ -64,13 +64,6 @@ ExitCode Init(const ClientOptions& options) {
   if (before->answer.outcome != Outcome::kOk)
     return Refuse(options, doing, before->answer);
   const AgentStatus status = before->status.value_or(AgentStatus());
-  // An older agent would close the connection without a reason.
-  if (status.awaited_order.kind.empty()) {
-    return Refuse(options, doing,
-                  {.outcome = Outcome::kRefused,
-                   .text = "the agent runs a release before 0.13.0, which "
-                           "bootstraps without an order; upgrade it first"});
-  }
   const Answer answer = AwaitCluster(options, **client);
   if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);
   const bool existed = !status.cluster.IsNone();

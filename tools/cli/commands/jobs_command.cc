@@ -134,9 +134,8 @@ ExitCode PrintJobs(const ClientOptions& options, const JobList& list) {
 std::string FindObstacle(const std::string& what, JobView::State state) {
   using enum JobView::State;
   if (state == kUnreported && what != "resume") {
-    return "its runner cannot be controlled, because it is of an older release "
-           "or "
-           "lacks the right to the job's status; upgrade or stop it";
+    return "its runner cannot be controlled, because it lacks the right to the "
+           "job's status; grant the right, or stop it";
   }
   if (what != "trigger") return "";
   if (state == kRetired) return "it is retired; resume it first";

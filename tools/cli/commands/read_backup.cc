@@ -107,27 +107,6 @@ absl::StatusOr<Backup> Download(LocalClient& client,
       absl::StrCat("the agent's backup ", backup.status().message()));
 }
 
-// An agent of a release before 0.10.0 shows its last token only in a grant. The
-// lock is released when the connection ends.
-absl::StatusOr<Backup> AskOldAgent(LocalClient& client,
-                                   const ClientOptions& options) {
-  const absl::StatusOr<LocalReply> grant = RequireOk(
-      client.Call(AcquireLock{{.key = "cachalot snapshot",
-                               .ttl = absl::Seconds(1),
-                               .demand = {.mode = LockMode::kShared}},
-                              {.binding = GrantTerms::Binding::kConnection}},
-                  options.timeout));
-  if (!grant.ok()) return grant.status();
-  const absl::StatusOr<LocalReply> reply =
-      RequireOk(client.Call(StatusRequest(), options.timeout));
-  if (!reply.ok()) return reply.status();
-  const AgentStatus agent = reply->status.value_or(AgentStatus());
-  return Backup{.memory = {.cluster = agent.cluster,
-                           .session_ttl_max = agent.session_ttl_max,
-                           .tokens_seen = grant->answer.token,
-                           .is_lost = true}};
-}
-
 }  // namespace
 
 absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
@@ -138,14 +117,13 @@ absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
   };
   auto client = connect();
   if (!client.ok()) return absl::UnavailableError(client.status().message());
-  const bool is_old = agent.token_bound.IsNone();
   // Before the token, so that it is above those that have written the values.
   absl::StatusOr<KeptValues> values =
       absl::UnavailableError("the quorum is lost");
   VotingRecord position;
   if (!with_values) {
     values = KeptValues();
-  } else if (is_old || agent.outage.kind != Outage::Kind::kMajorityLost) {
+  } else if (agent.outage.kind != Outage::Kind::kMajorityLost) {
     const auto index = ReadLeaderPosition(**client, options.timeout);
     // After a denial the list is denied too, and names the rule that suffices.
     values = absl::IsUnavailable(index.status())
@@ -156,7 +134,7 @@ absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
         .last_term = agent.role == MemberRole::kMember ? Term() : agent.term,
         .configured_at = index.value_or(LogIndex())};
   }
-  if (!is_old && absl::IsUnavailable(values.status())) {
+  if (absl::IsUnavailable(values.status())) {
     client = connect();  // replies may still arrive on the first connection
     if (!client.ok()) return absl::UnavailableError(client.status().message());
     std::string age;
@@ -178,8 +156,7 @@ absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
   }
   if (!values.ok()) return values.status();
   absl::StatusOr<Backup> backup =
-      is_old ? AskOldAgent(**client, options)
-             : Download(**client, options, agent, /*with_values=*/false);
+      Download(**client, options, agent, /*with_values=*/false);
   if (!backup.ok()) return backup.status();
   const ClusterId cluster = backup->memory.cluster;
   if (cluster.IsNone() ||
@@ -195,9 +172,6 @@ absl::StatusOr<TakenBackup> ReadBackup(const ClientOptions& options,
 absl::StatusOr<KeptValues> ReadOwnValues(LocalClient& client,
                                          const ClientOptions& options,
                                          const AgentStatus& agent) {
-  // An older agent would close the connection without a reason.
-  if (agent.token_bound.IsNone())
-    return absl::UnavailableError("the agent runs a release before 0.10.0");
   absl::StatusOr<Backup> own =
       Download(client, options, agent, /*with_values=*/true);
   if (!own.ok()) return own.status();

@@ -75,13 +75,6 @@ ExitCode HoldUpgrade(const ClientOptions& options, bool is_held) {
 ExitCode FinalizeUpgrade(const ClientOptions& options,
                          const AgentStatus& status, bool is_confirmed) {
   constexpr absl::string_view kDoing = "cannot finalize the upgrade";
-  // Such an agent would close the connection without a reason.
-  if (status.release.empty()) {
-    return Refuse(
-        options, kDoing,
-        {.outcome = Outcome::kRefused,
-         .text = "the agent runs an older release; upgrade all members first"});
-  }
   if (!is_confirmed) {
     return ReportUpgradeStep(
         options, /*is_done=*/false,

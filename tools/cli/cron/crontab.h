@@ -14,7 +14,7 @@ namespace cachalot::tools {
 
 enum class CrontabFormat : uint8_t {
   // A user's crontab whose jobs inherit the runner's environment and
-  // descriptors, as in 0.11.0.
+  // descriptors.
   kUnstated,
   kUser,
   kSystem,  // with a column of users

@@ -160,7 +160,7 @@ std::string MailContent(const Crontab::Job& job, absl::string_view output) {
 }  // namespace
 
 std::vector<std::string> ParseAddresses(absl::string_view list) {
-  // To 0.11.0, "0" meant no mail.
+  // "0" means no mail.
   if (list == "0") return {};
   std::vector<std::string> addresses;
   for (const absl::string_view item :

@@ -235,23 +235,15 @@ tests:
               action: "`cachalot jobs` names its host. If it hangs, end it there, and give the job a --time-limit. If it is normal, set --alert-after."
       - {alertname: CachalotJobOverrunning, eval_time: 12m, exp_alerts: []}
 
-  - name: a certificate for a day alerts only if it is not renewed, except at an agent of 0.10.0
+  - name: a certificate for a day alerts only if it is not renewed
     interval: 1m
     input_series:
       - series: cachalot_certificate_end_time_seconds{job="cachalot", instance="a"}
         values: 86400x1440
       - series: cachalot_certificate_warning_time_seconds{job="cachalot", instance="a"}
         values: 77760x1440
-      - series: cachalot_certificate_end_time_seconds{job="cachalot", instance="former"}
-        values: 86400x60 stale
     alert_rule_test:
-      - alertname: CachalotCertificateEnds
-        eval_time: 1h
-        exp_alerts:
-          - exp_labels: {severity: warning, job: cachalot, instance: former}
-            exp_annotations:
-              summary: former has a certificate that expires within two weeks
-              action: Replace the files of --cert and --key. It needs no restart.
+      - {alertname: CachalotCertificateEnds, eval_time: 1h, exp_alerts: []}
       - {alertname: CachalotCertificateEnds, eval_time: 21h, exp_alerts: []}
       - alertname: CachalotCertificateEnds
         eval_time: 22h

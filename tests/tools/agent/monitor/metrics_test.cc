@@ -108,9 +108,7 @@ TEST(MetricsTest, OmitCertificateTimesThatTheAgentDoesNotReport) {
     return Parse(FormatMetrics(status, ProcessUse()));
   };
   EXPECT_EQ(values().at(warning), 1);
-  status.measures.certificate_warning = 0;  // an agent of 0.10.0
   EXPECT_EQ(values().at(end), 2);
-  EXPECT_FALSE(values().contains(warning));
   status.measures.certificate_end = 0;  // no certificate
   EXPECT_FALSE(values().contains(end));
 }
