@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "engine/agent/replies.h"
-#include "engine/types/features.h"
 
 namespace cachalot {
 
@@ -113,7 +112,7 @@ void AgentCore::ReplyHeld(const ReplyTo& to, Answer&& answer,
   outbox.Send(to, {.answer = std::move(answer),
                    .belief = grants.Promise(now, custody),
                    .is_portable = custody.is_portable(),
-                   .orders_writes = Supports(kFeatureCustody)});
+                   .orders_writes = true});
 }
 
 void AgentCore::ReplyPromise(const ReplyTo& to, Custody& custody,

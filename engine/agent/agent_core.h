@@ -48,10 +48,6 @@ struct CustodianOptions {
 struct AgentCore {
   explicit AgentCore(const CustodianOptions& given);
 
-  bool Supports(uint32_t feature) const {
-    return (features.value_or(0) & feature) != 0;
-  }
-
   // Charges the call to its caller, and pins its connections. With `after`, the
   // call is deferred until that call has been answered.
   RequestId Begin(NodeCall&& call, Request&& body, RequestId after = {});
@@ -80,9 +76,8 @@ struct AgentCore {
   void ReplyPromise(const ReplyTo& to, Custody& custody, bool tells_revocation);
 
   CustodianOptions options;
-  Now now;                           // of the current step
-  std::optional<uint32_t> features;  // nothing before the first session
-  NodeId node;                       // of the last session
+  Now now;      // of the current step
+  NodeId node;  // of the last session
   ClientTable clients;
   CustodyTable grants;
   CallTable calls;

@@ -4,7 +4,6 @@
 #include <cstddef>
 
 #include "engine/agent/renewals.h"
-#include "engine/types/features.h"
 
 namespace cachalot {
 namespace {
@@ -65,8 +64,6 @@ void CleanUp::Sweep(ClientConnection& client) {
 }
 
 SlowInstant CleanUp::PrepareRelease(Custody& custody) {
-  if (custody.is_portable() && !core_.Supports(kFeatureCustody))
-    return SlowInstant::Never();
   // Only the release of a grant at the node fails if its holder has moved it.
   if (!custody.is_at_node()) {
     if (!custody.is_revoked() &&

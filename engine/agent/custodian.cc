@@ -205,7 +205,6 @@ void Custodian::On(const NotifyHolder& event) {
 }
 
 void Custodian::On(const AnnounceSession& event) {
-  core_.features = event.features;
   core_.grants.OnSession(event);
   if (event.session == SessionId()) return;
   const NodeId former = std::exchange(core_.node, event.session.node);

@@ -9,7 +9,6 @@
 #include "engine/agent/replies.h"
 #include "engine/base/overloaded.h"
 #include "engine/client/refusals.h"
-#include "engine/types/features.h"
 
 namespace cachalot {
 
@@ -112,16 +111,6 @@ void HolderRequests::Serve(RenewBatch&& request) {
 
 // Only the lock table can tell which of several passes is the first.
 void HolderRequests::Serve(PassLock&& request) {
-  if (!core_.features.has_value()) {
-    return requester_.Refuse(Outcome::kUnavailable,
-                             "this agent has no session yet");
-  }
-  if (!core_.Supports(kFeatureSharedGrants)) {
-    return requester_.Refuse(
-        Outcome::kInvalid,
-        "a lock can get a new secret only after the upgrade "
-        "to 0.11.0 is finalized");
-  }
   if (!requester_.Admit(Resource::kUpkeep)) return;
   ClientRenewal renewal = {.key = std::move(request.key),
                            .token = request.token,
@@ -145,8 +134,6 @@ void HolderRequests::Serve(CancelAcquire&& request) {
   Custody* const granted = core_.grants.FindAttempt(holder, attempt);
   if (granted != nullptr && granted->key == request.key)
     return Release({}, *granted);
-  if (core_.features.has_value() && !core_.Supports(kFeaturePortableGrants))
-    return requester_.Reply(LockNotHeld());
   requester_.Ask(ReleaseCall(), ReleaseRequest{.key = std::move(request.key),
                                                .holder = holder,
                                                .attempt = attempt});

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "engine/base/check.h"
-#include "engine/types/features.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -17,8 +16,7 @@ constexpr absl::Duration kLookUpPause = absl::Milliseconds(200);
 
 LapsedGrant* LapsedGrants::Keep(AgentCore& core, const Custody& custody) {
   if (core.clients.Find(custody.bound_to) == nullptr ||
-      !custody.is_portable() || custody.state != Custody::State::kHeld ||
-      !core.Supports(kFeatureCustody)) {
+      !custody.is_portable() || custody.state != Custody::State::kHeld) {
     return nullptr;
   }
   // A failed move proves neither its token nor its holder.

@@ -8,7 +8,6 @@
 #include "engine/agent/renewals.h"
 #include "engine/agent/replies.h"
 #include "engine/client/refusals.h"
-#include "engine/types/features.h"
 
 namespace cachalot {
 namespace {
@@ -35,11 +34,6 @@ bool AdmitAcquire(const RequestingClient& requester,
     requester.Refuse(outcome, std::move(text));
     return false;
   };
-  if (IsAnchor(lock.key) && !core.Supports(kFeatureSharedLeases)) {
-    return refuse(Outcome::kInvalid,
-                  "a shared lease needs a ready agent, and that the upgrade to "
-                  "0.11.0 is finalized");
-  }
   for (const FencingToken token : lock.holding) {
     const Custody* const held = requester.FindGrant(token);
     if (held == nullptr ? !requester.claimant.is_trusted
@@ -81,33 +75,16 @@ void AnswerWithEarlierGrant(const RequestingClient& requester,
                  granted);
 }
 
-// While a voter runs 0.9.0, the lock table knows no attempts, so each agent
-// recognizes the retries that reach it. Returns whether it has answered.
+// Returns whether this agent has the grant of an earlier copy.
 bool AnswerRetry(const RequestingClient& requester,
                  const AcquireLock& request) {
-  AgentCore& core = requester.core;
   const GrantTerms& terms = request.terms;
-  Custody* const granted = core.grants.FindAttempt(terms.holder, terms.attempt);
-  if (granted != nullptr && granted->key == request.lock.key) {
-    AnswerWithEarlierGrant(requester, request, *granted);
-    return true;
-  }
-  if (core.Supports(kFeaturePortableGrants)) return false;
-  for (const RequestId copy : core.calls.Copies(terms.holder, terms.attempt)) {
-    NodeCall& call = core.calls.at(copy);
-    AcquireCall& earlier = *call.as<AcquireCall>();
-    if (earlier.key != request.lock.key) continue;
-    if (earlier.owner != request.lock.owner) {
-      requester.Refuse(Outcome::kRefused, kOtherOwnerText);
-      return true;
-    }
-    core.outbox.Refuse(call.origin.to, Outcome::kUnavailable,
-                       "a retry has replaced this request");
-    call.origin.to.connection = ConnectionId();
-    earlier.background_key.clear();
-    core.Withdraw(copy);
-  }
-  return false;
+  Custody* const granted =
+      requester.core.grants.FindAttempt(terms.holder, terms.attempt);
+  const bool is_granted =
+      granted != nullptr && granted->key == request.lock.key;
+  if (is_granted) AnswerWithEarlierGrant(requester, request, *granted);
+  return is_granted;
 }
 
 // A lock is granted while its client is not listening. The grant is undone,

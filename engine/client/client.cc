@@ -130,7 +130,6 @@ void Client::Stay(FastInstant now) {
 
 void Client::Dissolve(FastInstant now, NodeId self) {
   LoseAll(LossReason::kDissolved);
-  core_.features = 0;
   core_.leader = NodeId();
   core_.session.Reset(now, self);
   CarryOverRequests(core_, requests_, now);
@@ -232,7 +231,6 @@ void Client::Receive(FastInstant now, const ReadResult& result) {
 
 void Client::Receive(FastInstant now, const Reply& reply) {
   if (reply.session != core_.session.id()) return;  // of a session that is over
-  core_.features |= reply.features;
   if (IsSharedLease(reply.holder)) return OnLeftSharedLease(reply);
   switch (reply.kind) {
     case Reply::Kind::kOpened:
@@ -266,6 +264,8 @@ void Client::Receive(FastInstant now, const Reply& reply) {
 void Client::OnOpened(FastInstant now, const Reply& reply) {
   core_.session.NoteToken(reply.token);
   if (state() != State::kOpening) return;
+  if (!HasBaseFeatures(reply.features))
+    return core_.session.OnFeaturesMissing(now);
   core_.session.OnOpened(now, reply);
   ObserveTo(core_.observer, [&] { return SessionOpened{session()}; });
   core_.next_send = now;

@@ -104,9 +104,6 @@ class Client {
 
   // Where to send from here on; none: no leader is known.
   void NoteLeader(FastInstant now, NodeId leader);
-  // A member with the log learns of committed features before its next
-  // keep-alive.
-  void NoteFeatures(uint32_t features) { core_.features |= features; }
   // Requests or answers may have been lost: sends all that is open again.
   void AskAgain(FastInstant now);
   void Receive(FastInstant now, const Reply& reply);
@@ -137,7 +134,6 @@ class Client {
   absl::Duration answer_time() const { return core_.round_trip; }
   // Of the open session, or the last one.
   absl::Duration validity_max() const { return core_.session.validity_max(); }
-  uint32_t features() const { return core_.features; }
   // The highest token that it has heard of, whoever was granted it.
   FencingToken tokens_seen() const { return core_.session.tokens_seen(); }
   FastInstant session_belief_end() const { return core_.session.valid_until(); }

@@ -42,7 +42,6 @@ struct ClientOutput {
 // What all parts of a Client share.
 struct ClientCore {
   bool has_leader() const { return !leader.IsNone(); }
-  bool Supports(uint32_t feature) const { return (features & feature) != 0; }
   void SendBy(FastInstant time) { next_send = std::min(next_send, time); }
   void TimeOutBy(FastInstant time) {
     next_timeout = std::min(next_timeout, time);
@@ -60,9 +59,7 @@ struct ClientCore {
   LeaseOptions options;
   Observer* observer;  // not owned; may be null
   ClientSession session;
-  NodeId leader;  // nothing is sent without one
-  // Reply::features of the present cluster, as far as they are known.
-  uint32_t features = 0;
+  NodeId leader;              // nothing is sent without one
   absl::Duration round_trip;  // an exponentially weighted moving average
   // Lower bounds of when a request or a read is next sent, and next times out.
   FastInstant next_send = FastInstant::Never();

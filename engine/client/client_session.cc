@@ -122,6 +122,15 @@ void ClientSession::OnQuarantined(FastInstant now, const Reply& reply) {
       ", because leases from an earlier cluster may still be valid");
 }
 
+// That leader would drop the fields of requests that need the features, and
+// grant something else than was asked for (R13 of engine/membership/README.md).
+void ClientSession::OnFeaturesMissing(FastInstant now) {
+  OpenNext(now + options_.retry_max);
+  refusal_ =
+      "the cluster lacks features that this release needs; finalize its last "
+      "upgrade with `cachalot upgrade finalize`";
+}
+
 // If this keeps happening, the cluster knows a far later session in this
 // member's name. The steps then grow until the number is above that one.
 void ClientSession::OnNumberTaken(FastInstant now) {
@@ -158,10 +167,6 @@ FastInstant ClientSession::LatestTimeBefore(LogIndex grant,
     if (index < grant) latest = std::max(latest, sent_at);
   }
   return latest;
-}
-
-bool ClientSession::IsConfirmedSince(FastInstant time) const {
-  return !confirmed_.empty() && confirmed_.back().second >= time;
 }
 
 }  // namespace cachalot

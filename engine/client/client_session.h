@@ -63,11 +63,11 @@ class ClientSession {
                        bool ends_quarantine);
   // Also resets the backoff.
   void SendAt(FastInstant time);
-  void SendBy(FastInstant time) { next_send_ = std::min(next_send_, time); }
 
-  // These three require kOpening.
+  // These four require kOpening.
   void OnOpened(FastInstant now, const Reply& reply);
   void OnQuarantined(FastInstant now, const Reply& reply);
+  void OnFeaturesMissing(FastInstant now);
   void OnNumberTaken(FastInstant now);
   // Returns the round trip, or nothing if the reply is ignored.
   std::optional<absl::Duration> OnKept(FastInstant now, const Reply& reply);
@@ -75,8 +75,6 @@ class ClientSession {
   // The latest time that is known to precede the log entry `grant`, whose
   // request was first sent at `first_sent` (README.md, lemma 4).
   FastInstant LatestTimeBefore(LogIndex grant, FastInstant first_sent) const;
-  // Whether a command that was sent at `time` or later has been answered.
-  bool IsConfirmedSince(FastInstant time) const;
 
   State state() const { return state_; }
   const SessionId& id() const { return id_; }

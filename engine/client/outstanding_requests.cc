@@ -22,15 +22,6 @@ FastInstant NextPoll(const ClientCore& core, FastInstant now,
   return now + kPollBatching < last ? std::min(next, last) : next;
 }
 
-// Whether it names a portable grant, and the feature is not known to be on.
-bool LacksFeatureFor(const ClientCore& core, const LockCommand& command) {
-  if (core.Supports(kFeaturePortableGrants)) return false;
-  const auto* const acquire = std::get_if<Acquire>(&command);
-  const auto* const release = std::get_if<Release>(&command);
-  return (acquire != nullptr && !acquire->portable.resumes.IsNone()) ||
-         (release != nullptr && release->holder != 0);
-}
-
 }  // namespace
 
 Answer* Requester::Respond(ClientCore& core, Outcome outcome,
@@ -228,40 +219,8 @@ void OutstandingRequests::SendDue(ClientCore& core, FastInstant now) {
   }
 }
 
-bool OutstandingRequests::IsUnsupported(const ClientCore& core,
-                                        const OutstandingRequest& request) {
-  return LacksFeatureFor(core, request.command) &&
-         core.session.IsConfirmedSince(request.held_back_since);
-}
-
-// Another member may have heard of the feature first and handed out the grant.
-// So the reply to a new keep-alive decides between sending and refusing.
-void OutstandingRequests::HoldBack(ClientCore& core, FastInstant now,
-                                   OutstandingRequest& request) {
-  // Later than every keep-alive so far, even if the clock has not advanced.
-  const FastInstant next_instant = now + absl::Nanoseconds(1);
-  if (IsUnsupported(core, request)) {
-    // Its timeout refuses it.
-    request.next_send = FastInstant::Never();
-    request.caller.deadline = next_instant;
-    return core.TimeOutBy(next_instant);
-  }
-  request.next_send = now + core.options.retry_min;
-  core.SendBy(request.next_send);
-  if (request.held_back_since != FastInstant::Never()) return;
-  request.held_back_since = next_instant;
-  core.session.SendBy(next_instant);
-}
-
 void OutstandingRequests::Send(ClientCore& core, FastInstant now,
                                OutstandingRequest& request) {
-  if (LacksFeatureFor(core, request.command))
-    return HoldBack(core, now, request);
-  if (auto* const acquire = std::get_if<Acquire>(&request.command);
-      acquire != nullptr && !core.Supports(kFeaturePortableGrants)) {
-    acquire->portable = {};
-    acquire->promise = absl::ZeroDuration();
-  }
   if (!request.was_sent()) request.first_sent = now;
   request.last_sent = now;
   request.next_send = request.is_queued

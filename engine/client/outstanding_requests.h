@@ -59,8 +59,6 @@ struct OutstandingRequest {
   FastInstant last_sent;
   FastInstant next_send;
   absl::Duration backoff;  // doubles up to LeaseOptions::retry_max
-  // Since when it waits for a keep-alive to show whether a feature is enabled.
-  FastInstant held_back_since = FastInstant::Never();
 
   // Of an Acquire.
   bool is_queued = false;     // the leader has said so
@@ -142,9 +140,6 @@ class OutstandingRequests {
   RetryWindow& window() { return window_; }
   // The lock table may forget the outcomes of all commands below it.
   Sequence FirstOutstanding();
-  // Whether the cluster has shown that it lacks a feature that `request` needs.
-  static bool IsUnsupported(const ClientCore& core,
-                            const OutstandingRequest& request);
 
   size_t size() const { return requests_.size(); }
   void CheckInvariants() const;
@@ -155,8 +150,6 @@ class OutstandingRequests {
   OutstandingRequest& Start(ClientCore& core, FastInstant now,
                             OutstandingRequest& request);
   void Send(ClientCore& core, FastInstant now, OutstandingRequest& request);
-  static void HoldBack(ClientCore& core, FastInstant now,
-                       OutstandingRequest& request);
 
   RecyclingMap<Sequence, OutstandingRequest> requests_;
   ChunkedMap<RequestId, Sequence> acquires_;

@@ -108,14 +108,8 @@ void TimeOut(ClientCore& core, OutstandingRequests& requests, FastInstant now,
   Requester& caller = request.caller;
   const FastInstant due = std::exchange(caller.deadline, FastInstant::Never());
   const auto* const waiter = std::get_if<Acquire>(&request.command);
-  if (OutstandingRequests::IsUnsupported(core, request)) {
-    caller.Respond(
-        core, Outcome::kNotHeld,
-        "not held at this member; locks move between members only once all "
-        "voters and learners are upgraded");
-    requests.Finish(request.sequence);
-  } else if (caller.awaits_recall() && waiter != nullptr && waiter->waits &&
-             waiter->portable.is_set()) {
+  if (caller.awaits_recall() && waiter != nullptr && waiter->waits &&
+      waiter->portable.is_set()) {
     EndPortableRecall(core, requests, now, request);
   } else if (request.acquire() != nullptr) {
     if (AwaitAnswerPastWait(core, now, due, request)) return;
@@ -139,7 +133,6 @@ void TimeOut(ClientCore& core, OutstandingRequests& requests, FastInstant now,
 // the member could not undo it once it had moved to the next session.
 void WithdrawInNextSession(ClientCore& core, OutstandingRequests& requests,
                            FastInstant now, OutstandingRequest& request) {
-  if (!core.Supports(kFeatureCustody)) return;
   if (const auto* const earlier = std::get_if<Withdraw>(&request.command)) {
     if (earlier->former_session != 0)
       requests.Begin(core, now, {}, Withdraw(*earlier));

@@ -137,6 +137,9 @@ class Consensus {
   // Adds to Configuration::features, and clears `is_new` and `finalize_at`.
   // REQUIRES: CanChangeVoters().
   void EnableFeatures(SlowInstant now, uint32_t features);
+  // Adds kBaseFeatures, and clears `finalize_at`. A new cluster remains new.
+  // REQUIRES: CanChangeVoters().
+  void EnableBaseFeatures(SlowInstant now);
   // Sets Configuration::finalize_at and `scheduled_in`.
   // REQUIRES: CanChangeVoters().
   void ScheduleFinalization(SlowInstant now, ClusterTime at);

@@ -6,6 +6,7 @@
 #include "engine/base/check.h"
 #include "engine/consensus/consensus.h"
 #include "engine/consensus/quorum.h"
+#include "engine/types/features.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
@@ -203,6 +204,16 @@ void Consensus::EnableFeatures(SlowInstant now, uint32_t features) {
   next.finalize_at = ClusterTime();
   Note(
       [&] { return absl::StrCat("features ", next.features, " are enabled"); });
+  AppendConfiguration(now, next);
+}
+
+// As above.
+void Consensus::EnableBaseFeatures(SlowInstant now) {
+  CHECK(CanChangeVoters());
+  Configuration next = configuration();
+  next.features |= kBaseFeatures;
+  next.finalize_at = ClusterTime();
+  Note([] { return std::string("the base features are enabled"); });
   AppendConfiguration(now, next);
 }
 

@@ -50,11 +50,6 @@ const Profile* Roster::Find(NodeId id) const {
   return found == profiles_.end() ? nullptr : &found->second;
 }
 
-uint32_t Roster::FeaturesOf(NodeId id) const {
-  const Profile* const profile = Find(id);
-  return profile == nullptr ? 0 : profile->features;
-}
-
 void Roster::NoteVoters(const Configuration& configuration) {
   if (configuration.voters.size() > 1) last_voters_ = configuration.voters;
 }

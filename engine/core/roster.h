@@ -35,8 +35,6 @@ class Roster {
             absl::FunctionRef<bool(NodeId)> is_needed);
   // Null if the member has not been heard.
   const Profile* Find(NodeId id) const;
-  // The features that `id` is known to understand.
-  uint32_t FeaturesOf(NodeId id) const;
 
   // To be called with the current configuration after each step.
   void NoteVoters(const Configuration& configuration);

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "absl/algorithm/container.h"
 #include "engine/types/features.h"
@@ -28,34 +29,23 @@ bool CountsForUpgrade(const NodeCore& core, NodeId id, MemberState state) {
           !core.consensus.configuration().HasKicked(id));
 }
 
-// A new cluster has no release to return to. A successor is new even if an
-// older release has bootstrapped it, and needs kFeatureRecovery before it
-// opens.
-bool EnablesAtOnce(const NodeCore& core) {
-  const Configuration& configuration = core.consensus.configuration();
-  return configuration.is_new ||
-         (core.IsClosed() &&
-          (configuration.features & kFeatureRecovery) == 0) ||
-         core.options.finalize_after == absl::ZeroDuration();
-}
-
-// Enables what every member with a copy of the log has announced.
-void EnableCommonFeatures(NodeCore& core, const std::vector<Voter>& learners) {
-  const Configuration& configuration = core.consensus.configuration();
-  uint32_t features = core.options.features & ~configuration.features;
-  for (const auto* members : {&configuration.voters, &learners}) {
+// What every member with a copy of the log has announced, and kBaseFeatures.
+// Nothing while that depends on a member that has not been heard.
+std::optional<uint32_t> FindCommonFeatures(const NodeCore& core,
+                                           const std::vector<Voter>& learners) {
+  uint32_t common = core.options.features & ~kBaseFeatures;
+  for (const auto* members :
+       {&core.consensus.configuration().voters, &learners}) {
     for (const Voter& member : *members) {
       // The place of a missing founder has no address (B14).
-      if (member.id == core.id() || member.address.IsNone()) continue;
+      if (common == 0 || member.id == core.id() || member.address.IsNone())
+        continue;
       const Profile* const profile = core.roster.Find(member.id);
-      if (profile == nullptr) return;
-      features &= profile->features;
+      if (profile == nullptr) return std::nullopt;
+      common &= profile->features;
     }
-    // A successor cannot wait for its learners.
-    if (core.IsClosed()) break;
   }
-  if (features != 0 || configuration.is_new)
-    core.consensus.EnableFeatures(core.now.slow, features);
+  return kBaseFeatures | common;
 }
 
 }  // namespace
@@ -63,8 +53,18 @@ void EnableCommonFeatures(NodeCore& core, const std::vector<Voter>& learners) {
 void ReviewFeatures(NodeCore& core, const std::vector<Voter>& learners) {
   Consensus& consensus = core.consensus;
   if (!consensus.CanChangeVoters()) return;
-  if (EnablesAtOnce(core)) return EnableCommonFeatures(core, learners);
   const SlowInstant now = core.now.slow;
+  // A new cluster has no release to return to.
+  const bool is_new = consensus.configuration().is_new;
+  if (is_new) {
+    if (const std::optional<uint32_t> common =
+            FindCommonFeatures(core, learners))
+      return consensus.EnableFeatures(now, *common);
+  }
+  // All requests wait for these, so no member and no hold may delay them.
+  if (!HasBaseFeatures(consensus.configuration().features))
+    return consensus.EnableBaseFeatures(now);
+  if (is_new) return;
   const uint32_t pending =
       core.options.features & ~consensus.configuration().features;
   const ClusterTime due = consensus.configuration().finalize_at;
@@ -140,6 +140,7 @@ UpgradeStatus FindUpgradeStatus(const NodeCore& core, bool has_table_copy) {
     if ((pending >> bit & 1) != 0)
       status.pending.emplace_back(kFeatureNames.at(bit));
   }
+  if ((pending & kFeatureSpare) != 0) status.pending.emplace_back("spare");
   if (!has_table_copy) return status;
   status.is_held = IsUpgradeHeld(core);
   if (pending == 0) {

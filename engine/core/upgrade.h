@@ -12,8 +12,8 @@
 
 namespace cachalot {
 
-// Enables the features of a new cluster, and starts, cancels or ends the
-// waiting period of an upgrade. REQUIRES: this node leads.
+// Enables kBaseFeatures and the features of a new cluster, and starts, cancels
+// or ends the waiting period of an upgrade. REQUIRES: this node leads.
 void ReviewFeatures(NodeCore& core, const std::vector<Voter>& learners);
 
 // Why an upgrade must not be finalized now.

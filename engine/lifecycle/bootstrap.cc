@@ -533,7 +533,7 @@ void Bootstrap::FoundCluster(NodeCore& core, Metadata& metadata,
                        {.voters = std::move(founding.voters),
                         .session_ttl_max = founding.session_ttl_max,
                         .validity_max = ValidityLimit(core.options),
-                        .is_new = core.options.features != 0},
+                        .is_new = true},
                        core.out);
   metadata.JoinSession(core);
 }

@@ -20,10 +20,6 @@ constexpr absl::Duration PeersInterval() { return absl::Seconds(5); }
 uint64_t TokensAhead(const NodeCore& core, const TokenClock& clock,
                      uint64_t heard) {
   const uint64_t step = core.table().token_step();
-  // The table cannot tell, because an empty or early copy has wide steps too.
-  const bool has_wide_steps = core.client.has_session() &&
-                              (core.client.features() & kFeatureRecovery) == 0;
-  if (clock.lead > 0 && has_wide_steps) return kGrantsAhead * step;
   return std::clamp(clock.wall - std::min(heard, clock.wall),
                     kGrantsAhead * TokenCounter::kDenseStep,
                     kGrantsAhead * step);

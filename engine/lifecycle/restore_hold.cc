@@ -48,9 +48,9 @@ void RestoreHold::Fire(NodeCore& core, RequestRouter& router, bool sends) {
     taken_ = progress.taken;
     taken_since_ = core.now.slow;
   }
-  const bool may_name =
-      named_ != 0 && core.consensus.leads() && core.IsClosed() &&
-      (core.consensus.committed_features() & kFeatureRecovery) != 0;
+  const bool may_name = named_ != 0 && core.consensus.leads() &&
+                        core.IsClosed() &&
+                        HasBaseFeatures(core.consensus.committed_features());
   if (sends || (!is_held && !may_name)) {
     next_look_ = SlowInstant::Never();
     return;

@@ -14,7 +14,7 @@ namespace cachalot {
 namespace {
 
 absl::StatusOr<LockTable> ReplayStoredLog(const SavedState& saved) {
-  absl::StatusOr<LockTable> table = OpenStoredLog(saved, kAllFeatures);
+  absl::StatusOr<LockTable> table = OpenStoredLog(saved, kNextFeatures);
   if (!table.ok()) return table;
   LogIndex index = saved.first;
   for (const Entry& entry : saved.entries) {

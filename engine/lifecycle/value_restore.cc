@@ -233,7 +233,7 @@ void ValueRestore::SendPart(NodeCore& core, Metadata& metadata,
     return Finish(core, metadata);
   }
   if (!Offers(core) || core.consensus.leader().IsNone() ||
-      (core.consensus.committed_features() & kFeatureRecovery) == 0)
+      !HasBaseFeatures(core.consensus.committed_features()))
     return;
   const RestoreProgress& progress = core.table().restore();
   if (sent_from_ == progress.taken && core.now.slow < retry_at &&

@@ -29,7 +29,7 @@ bool IsHeldByDesign(absl::string_view key) {
 Answer LockTable::ListLongestWaits(absl::string_view prefix, size_t limit,
                                    ClusterTime time) const {
   struct Wait {
-    bool is_unknown;  // a request of 0.9.0 has no time
+    bool is_unknown;  // a request that is not fair has no time
     ClusterTime since;
     const Lock* lock;
   };

@@ -445,15 +445,12 @@ void Node::ApplyCommitted() {
     Replica::Applied applied = core_.replica.ApplyNext(core_.consensus);
     core_.turn.applied += applied.work;
     if (applied.is_malformed) ++core_.stats.undecodable;
-    // A new cluster enables its features before its first grant.
+    // Requests wait until the leader has enabled kBaseFeatures.
     const bool lacks_features =
         applied.begins_term &&
         core_.options.features != core_.consensus.configuration().features;
     if (lacks_features || applied.is_configuration) {
       duties_.ReviewNow(core_.now.slow);
-    }
-    if (applied.is_configuration) {
-      core_.client.NoteFeatures(core_.consensus.committed_features());
     }
     if (!applied.replies.empty())
       router_.Deliver(core_, std::move(applied.replies));
@@ -504,11 +501,9 @@ void Node::AnnounceSessionEnd() {
   const AnnounceSession session = {
       .session = core_.client.session(),
       .belief_end = core_.client.session_belief_end(),
-      .validity_max = core_.client.validity_max(),
-      .features = core_.client.features()};
+      .validity_max = core_.client.validity_max()};
   if (session.session == session_announced_.session &&
-      session.belief_end == session_announced_.belief_end &&
-      session.features == session_announced_.features) {
+      session.belief_end == session_announced_.belief_end) {
     return;
   }
   session_announced_ = session;

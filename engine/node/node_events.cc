@@ -322,6 +322,15 @@ void Node::HearOtherCluster(const Envelope& envelope, const Origin& origin) {
 }
 
 void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
+  // Such a member would break the rules of the features that it lacks. It
+  // remains a member, so that neither side bootstraps a second cluster (R13 of
+  // engine/membership/README.md).
+  if (!HasBaseFeatures(envelope.profile.features) &&
+      (std::holds_alternative<Forward>(envelope.message) ||
+       std::holds_alternative<Replies>(envelope.message))) {
+    ++core_.stats.other_version;
+    return;
+  }
   const NodeId from = envelope.from;
   const auto to_membership = [&](auto m) {
     core_.membership.Receive(core_.now.slow, from, origin, std::move(m),

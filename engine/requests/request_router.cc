@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "engine/base/overloaded.h"
+#include "engine/types/features.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
@@ -112,11 +113,13 @@ absl::Duration LongestBelief(const LockCommand& command) {
 }
 
 // Whether a member that has a session may promise a portable grant for longer
-// than the last renewal of that grant allows.
+// than the last renewal of that grant allows. A stored log may have its
+// session.
 bool HasUnboundedPromises(const NodeCore& core) {
   return core.table().AnyOpenSession([&core](const SessionId& session) {
-    return session.node != core.id() &&
-           (core.roster.FeaturesOf(session.node) & kFeatureCustody) == 0;
+    if (session.node == core.id()) return false;
+    const Profile* const profile = core.roster.Find(session.node);
+    return profile == nullptr || !HasBaseFeatures(profile->features);
   });
 }
 
@@ -131,61 +134,28 @@ FencingToken FindSessionFloor(const NodeCore& core) {
       std::min(core.WallClock(core.now.fast) + lead, limits::kTokenFloorMax));
 }
 
-// Sets what the leader decides, and clears what the log cannot have yet (R13 of
-// engine/membership/README.md).
-void AdaptToFeatures(const NodeCore& core, LockCommand& command) {
-  const Configuration& configuration = core.consensus.configuration();
-  const bool has_custody = (configuration.features & kFeatureCustody) != 0;
-  const bool shares_grants =
-      (configuration.features & kFeatureSharedGrants) != 0;
+// Sets the fields that the leader decides.
+void Complete(const NodeCore& core, LockCommand& command) {
   std::visit(
-      Overloaded{[&](Acquire& acquire) {
-                   acquire.is_fair =
-                       (configuration.features & kFeatureFairClaims) != 0;
-                   if (!acquire.is_fair) acquire.client = SharedBytes();
-                   acquire.keeps_place =
-                       has_custody && acquire.portable.attempt != 0;
-                   if (!shares_grants) acquire.portable.former_holder = 0;
+      Overloaded{[](Acquire& acquire) {
+                   acquire.is_fair = true;
+                   acquire.keeps_place = acquire.portable.attempt != 0;
                  },
                  [&](OpenSession& open) {
                    open.token_floor =
                        std::max(open.token_floor, FindSessionFloor(core));
                  },
-                 [&](Renew& renew) {
-                   if ((configuration.features & kFeatureSharedLeases) == 0)
-                     renew.shared.reset();
-                 },
-                 [&](Release& release) {
-                   release.needs_custody &= has_custody;
-                   if (!has_custody) release.attempt = 0;
-                 },
-                 [&](SetValue& set) {
-                   if (!has_custody) set.number = 0;
-                   set.is_per_holder = set.number != 0 && shares_grants;
-                 },
-                 [&](Withdraw& withdraw) {
-                   if (!has_custody) withdraw.former_session = 0;
-                 },
-                 [&](RestoreValues& restore) {
-                   if (restore.needs_quarantine &&
-                       (configuration.features & kFeatureSalvage) == 0)
-                     restore = {};
-                 },
+                 [](SetValue& set) { set.is_per_holder = set.number != 0; },
                  [&](Revoke& revoke) {
                    revoke.ends_within =
-                       has_custody && !HasUnboundedPromises(core)
-                           ? std::min(configuration.session_ttl_max,
-                                      limits::ValidityMax())
-                           : absl::ZeroDuration();
+                       HasUnboundedPromises(core)
+                           ? absl::ZeroDuration()
+                           : std::min(
+                                 core.consensus.configuration().session_ttl_max,
+                                 limits::ValidityMax());
                  },
                  [](auto&) {}},
       command);
-}
-
-bool NeedsRecoveryFeature(const LockCommand& command) {
-  const auto* const open = std::get_if<OpenSession>(&command);
-  return std::holds_alternative<RestoreValues>(command) ||
-         (open != nullptr && open->ends_quarantine);
 }
 
 template <typename Command>
@@ -211,10 +181,12 @@ void IntroduceKicked(NodeCore& core, NodeId leader, const Read& read) {
 // Nothing follows a leader's first entry before that is committed: not in a
 // birth (B4), nor later, when what a leader appends and cannot commit would be
 // sent again by each one after it, over links that may be slow. And one that
-// hands over appends nothing (engine/consensus/README.md, rule 9).
+// hands over appends nothing (engine/consensus/README.md, rule 9). Every
+// command may need kBaseFeatures (engine/membership/README.md, R13).
 bool MayPropose(const NodeCore& core) {
   return core.consensus.HasCommittedInTerm() && !core.is_returning &&
-         !core.consensus.is_handing_over();
+         !core.consensus.is_handing_over() &&
+         HasBaseFeatures(core.consensus.configuration().features);
 }
 
 }  // namespace
@@ -520,11 +492,7 @@ void RequestRouter::AdmitLongSessions(NodeCore& core) {
 }
 
 void RequestRouter::FlushProposals(NodeCore& core) {
-  // R13 of engine/membership/README.md.
-  if ((core.consensus.configuration().features & kFeatureRecovery) == 0) {
-    std::erase_if(proposals_, NeedsRecoveryFeature);  // they are sent again
-  }
-  for (LockCommand& command : proposals_) AdaptToFeatures(core, command);
+  for (LockCommand& command : proposals_) Complete(core, command);
   const size_t entry_bytes =
       std::min<size_t>(core.options.consensus.portions.entry_bytes,
                        limits::kEntryBytesMax - kEnvelopeBytesMax);

@@ -88,7 +88,6 @@ struct AnnounceSession {
   FastInstant belief_end;  // on the node's fast clock
   // No lock of this session is valid for longer without the cluster.
   absl::Duration validity_max = limits::ValidityMax();
-  uint32_t features = 0;  // that the cluster is known to have enabled
 };
 
 // The node joined or lost its cluster, its leader or its session, or was

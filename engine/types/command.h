@@ -76,17 +76,16 @@ struct Acquire {
   std::vector<KeyDemand> also;
   uint16_t delay_ms = 0;
   bool is_cached = false;
-  // The leader sets this once kFeatureFairClaims is enabled. Until then it
-  // clears `client`.
+  // The leader sets this. Entries from before kFeatureFairClaims lack it and
+  // `client`.
   bool is_fair = false;
   SharedBytes client;
   Portable portable;
   // How long the holder of a portable grant may believe in it without the
   // cluster. The leader raises Configuration::session_ttl_max to it first.
   absl::Duration promise;
-  // The leader sets this on a portable request once kFeatureCustody is enabled.
-  // A retry then takes the place of its earlier copy in the queue, and is
-  // refused if it names another owner.
+  // The leader sets this on a portable request. A retry then takes the place of
+  // its earlier copy in the queue, and is refused if it names another owner.
   bool keeps_place = false;
 
   friend bool operator==(const Acquire&, const Acquire&) = default;
@@ -144,7 +143,7 @@ struct SetValue {
   bool stays = false;
   uint64_t number = 0;  // SetValueRequest::number
   // `number` is compared only with those of the same Portable::holder. The
-  // leader sets this once kFeatureSharedGrants is enabled.
+  // leader sets this on a numbered write.
   bool is_per_holder = false;
 
   friend bool operator==(const SetValue&, const SetValue&) = default;

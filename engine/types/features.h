@@ -25,16 +25,25 @@ inline constexpr uint32_t kFeatureSharedGrants = 32;
 // The log may have Renew::shared, and a snapshot shared leases.
 inline constexpr uint32_t kFeatureSharedLeases = 64;
 
-inline constexpr uint32_t kFeaturesOfRelease091 =
-    kFeatureFairClaims | kFeaturePortableGrants;
-inline constexpr uint32_t kFeaturesOfRelease0100 =
-    kFeaturesOfRelease091 | kFeatureRecovery | kFeatureCustody;
-inline constexpr uint32_t kAllFeatures =
-    kFeaturesOfRelease0100 | kFeatureSalvage | kFeatureSharedGrants |
+// Every member has these, and a cluster serves no request without them. A
+// stored log may lack them until its first leader enables them.
+inline constexpr uint32_t kBaseFeatures =
+    kFeatureFairClaims | kFeaturePortableGrants | kFeatureRecovery |
+    kFeatureCustody | kFeatureSalvage | kFeatureSharedGrants |
     kFeatureSharedLeases;
+// Those of this release. A new bit is added here.
+inline constexpr uint32_t kAllFeatures = kBaseFeatures;
 
-// While this key has a value, no upgrade is finalized automatically. The hold
-// is a value because older releases store values, too.
+// No release has this bit, and it changes no entry. Tests and simulations give
+// it to the members of a pretended next release.
+inline constexpr uint32_t kFeatureSpare = uint32_t{1} << 31;
+inline constexpr uint32_t kNextFeatures = kAllFeatures | kFeatureSpare;
+
+constexpr bool HasBaseFeatures(uint32_t features) {
+  return (features & kBaseFeatures) == kBaseFeatures;
+}
+
+// While this key has a value, no upgrade is finalized automatically.
 inline constexpr char kUpgradeHoldKey[] = "cachalot upgrade hold";
 
 }  // namespace cachalot

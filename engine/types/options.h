@@ -265,7 +265,7 @@ struct NodeOptions {
   // A node that may found a cluster must not have kNever.
   VotePolicy vote = VotePolicy::kAuto;
   // One bit for each extension of the log that this node can apply
-  // (engine/membership/README.md, R13): kAllFeatures, or fewer in tests.
+  // (engine/membership/README.md, R13): kAllFeatures, except in tests.
   uint32_t features = kAllFeatures;
   // How long a founder that could have forgotten a cluster listens for its
   // members first; it joins that one instead. [0, 1 h]
@@ -303,7 +303,7 @@ struct NodeOptions {
   std::string leader_zone;
 
   // How long all members run a newer release before its features are enabled.
-  // Less only in simulations; zero behaves as the releases before 0.11.0.
+  // Less only in simulations.
   absl::Duration finalize_after = absl::Hours(7 * 24);
 
   // A blank directory may be a missing volume, so this founder takes part in no

@@ -20,7 +20,6 @@ struct Portable {
   // If set, this grant is moved and renewed, and no other is made.
   FencingToken resumes;
   // With `resumes`: the grant may be this holder's, and passes to `holder`.
-  // Ignored until kFeatureSharedGrants is enabled.
   uint64_t former_holder = 0;
 
   bool is_set() const { return holder != 0; }

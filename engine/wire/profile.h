@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "engine/types/features.h"
+
 namespace cachalot {
 
 // What a member says about itself in every message. The leader chooses voters
@@ -16,9 +18,9 @@ struct Profile {
   // It is one of several named founders, or an agent that may bootstrap a
   // cluster alone.
   bool is_founder = false;
-  bool is_preferred = false;  // VotePolicy::kPrefer
-  bool declines = false;      // VotePolicy::kNever
-  uint32_t features = 0;      // NodeOptions::features
+  bool is_preferred = false;          // VotePolicy::kPrefer
+  bool declines = false;              // VotePolicy::kNever
+  uint32_t features = kBaseFeatures;  // NodeOptions::features
   // It takes and passes on parcels (parcel.h), and answers an empty Forward.
   bool relays = false;
   bool is_in_leader_zone = false;  // NodeOptions::leader_zone

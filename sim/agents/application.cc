@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "engine/types/features.h"
 #include "sim/clients/history.h"
 
 namespace cachalot::sim {
@@ -95,11 +94,7 @@ RequestId Application::Acquire(const World& world, AcquireRequest request) {
   if (witnesses_.workload != nullptr) {
     witnesses_.workload->NoteOutsideAcquire(world.now(), request);
   }
-  acquires_[last_request_.Next()] = {
-      request, world.now(),
-      !cluster_.IsNone() &&
-          (witnesses_.judge->configuration(cluster_).features &
-           kFeatureCustody) != 0};
+  acquires_[last_request_.Next()] = {request, world.now(), !cluster_.IsNone()};
   return Submit(world, std::move(request));
 }
 

@@ -133,7 +133,7 @@ class Application {
   struct Acquiring {
     AcquireRequest request;
     RealInstant began;
-    bool can_be_cancelled = false;  // by what its cluster and agents support
+    bool can_be_cancelled = false;  // it has heard from a cluster
   };
   struct Incoming {
     LinkId link;

@@ -31,12 +31,8 @@ ClientWorld::~ClientWorld() = default;
 
 // --- Agents ------------------------------------------------------------------
 
-// The agent protocol of releases before 0.10.0 is not simulated.
 bool ClientWorld::Listens(const World& world, HostId host) const {
-  const Node* const node = world.node(host);
-  return options_.has_agents && node != nullptr &&
-         (!world.IsOld(host) ||
-          (node->options().features & kFeatureCustody) != 0);
+  return options_.has_agents && world.node(host) != nullptr;
 }
 
 void ClientWorld::Started(const World& world, HostId host) {

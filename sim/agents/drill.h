@@ -18,7 +18,7 @@ namespace cachalot::sim {
 // dies or ignores a revocation, and that waiter gets the lock in time.
 class Drill {
  public:
-  // The pointers outlive this object. `hosts` have agents with all features.
+  // The pointers outlive this object. `hosts` have agents.
   Drill(Simulation* simulation, ClientWorld* clients, std::vector<HostId> hosts,
         Chance chance)
       : simulation_(*simulation),

@@ -33,7 +33,7 @@ class Story {
     world_.AddWatcher(&judge_);
     world_.AddWatcher(&clients_);
     world_.set_gateway(&clients_);
-    StartCluster(search.features);
+    StartCluster();
     const HostId one(1);
     const HostId two(2);
     actors_ = {{clients_.Launch({.role = search.role,
@@ -82,10 +82,9 @@ class Story {
     int steps = 0;  // under the lock
   };
 
-  void StartCluster(uint32_t features) {
+  void StartCluster() {
     for (uint64_t number = 1; number <= 3; ++number) {
       HostOptions host = {.keeps_disk = true, .keeps_memory = true};
-      host.node.features = features;
       host.node.bootstrap = true;
       for (uint64_t other = 1; other <= 3; ++other) {
         host.node.founders.push_back(HostName(HostId(other)));

@@ -5,14 +5,12 @@
 #include <string>
 
 #include "engine/holder/lease_holder.h"
-#include "engine/types/features.h"
 
 namespace cachalot::sim {
 
 struct MishapSearch {
   int mishaps = 1;  // in one run, at most
   HolderRole role = HolderRole::kLibrary;
-  uint32_t features = kAllFeatures;
   // Only the runs whose first mishap has the number `shard`, modulo `shards`.
   uint64_t shard = 0;
   uint64_t shards = 1;

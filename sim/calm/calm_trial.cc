@@ -94,7 +94,6 @@ std::vector<HostOptions> DrawCalmHosts(CalmWorld world, Chance& chance) {
     if (has_disks)
       host.save_delay = {absl::Microseconds(100), absl::Microseconds(500)};
     if (has_zones) host.node.zone = absl::StrCat("zone-", id.value() % 3);
-    if (world == CalmWorld::kUpgrade) host.node.features = 0;
     if (only_alarms) host.node.on_split = OnSplit::kAlarm;
     host.node.bootstrap = id == HostId(1) && world != CalmWorld::kFounders;
     for (const HostId other : HostRange(count)) {

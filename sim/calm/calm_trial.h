@@ -17,7 +17,7 @@ enum class CalmWorld : uint8_t {
   kLocks,
   kAgents,  // with small limits
   kOutages,
-  kUpgrade,  // from the features of release 0.9.0
+  kUpgrade,  // to kNextFeatures
   kRecovery,
   kMerge,
   kHolding,  // with small windows

@@ -104,11 +104,11 @@ void UpgradeTheMembers(Stage& stage) {
   const Caller admin = {hosts[0]};
   StoreValue(stage, kUpgradeHoldKey, "held");
   for (const HostId host : hosts) {
-    const Answer refusal =
-        stage.Ask(admin, FinalizeUpgradeRequest(), Outcome::kRefused);
+    const Answer refusal = stage.Ask(
+        admin, FinalizeUpgradeRequest{kNextFeatures}, Outcome::kRefused);
     stage.DemandText(refusal, "older release");
     StopForRestart(stage, host);
-    world.node_options(host).features = kAllFeatures;
+    world.node_options(host).features = kNextFeatures;
     world.node_options(host).finalize_after = kFinalizeAfter;
     Rejoin(stage, host);
     stage.Wait(absl::Seconds(1));
@@ -125,8 +125,8 @@ void UpgradeTheMembers(Stage& stage) {
   if (stage.has_failed()) return;
   const HostId silent = PickFollowingVoter(stage);
   StopForRestart(stage, silent);
-  const Stage::Call call =
-      stage.Submit({stage.ListHosts().front()}, FinalizeUpgradeRequest());
+  const Stage::Call call = stage.Submit({stage.ListHosts().front()},
+                                        FinalizeUpgradeRequest{kNextFeatures});
   stage.DemandText(stage.Expect(call, Outcome::kRefused, kRequestTimeout),
                    "kick them first: " + HostName(silent));
   Rejoin(stage, silent);
@@ -147,7 +147,8 @@ void UpgradeTheMembers(Stage& stage) {
   if (stage.Toss()) {
     // Another order meets the change of features.
     const TransferLeaderRequest transfer = {.from = LeaderOf(stage).id()};
-    const Stage::Call finalize = stage.Submit(admin, FinalizeUpgradeRequest());
+    const Stage::Call finalize =
+        stage.Submit(admin, FinalizeUpgradeRequest{kNextFeatures});
     stage.Wait(
         stage.chance().Between(absl::ZeroDuration(), absl::Milliseconds(3)));
     stage.Expect(stage.Submit(admin, transfer), Outcome::kOk, kHandoverMax);
@@ -158,14 +159,6 @@ void UpgradeTheMembers(Stage& stage) {
   for (const HostId host : hosts)
     AwaitUpgrade(stage, host, UpgradeState::kFinal, absl::Seconds(1));
   stage.Wait(kHandoverMax);
-  for (const HostId host : hosts) {
-    ScriptedClient client(stage, host, {MakeSecret(stage)});
-    const AgentReply grant = client.Ask(MakeAcquire(stage.Key()));
-    stage.Demand(grant.is_portable && grant.orders_writes,
-                 "each agent has the new features");
-    client.Ask(
-        About(LocalOperation::kRelease, stage.Key(), grant.answer.token));
-  }
 }
 
 void RecoverByOrder(Stage& stage) {

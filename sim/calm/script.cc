@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "engine/types/features.h"
 #include "sim/calm/steps.h"
 #include "sim/checkers/complaint.h"
 
@@ -108,11 +107,5 @@ LocalRequest MakeListener(absl::Duration wait) {
 }
 
 uint64_t MakeSecret(Stage& stage) { return stage.world().steps() << 16; }
-
-bool HasPortableLocks(Stage& stage) {
-  const Judge& judge = stage.judge();
-  return (judge.configuration(judge.clusters().back()).features &
-          kFeaturePortableGrants) != 0;
-}
 
 }  // namespace cachalot::sim

@@ -72,7 +72,6 @@ LocalRequest About(LocalOperation operation, const std::string& key,
 LocalRequest MakeListener(absl::Duration wait);
 // One that no application and no earlier episode has.
 uint64_t MakeSecret(Stage& stage);
-bool HasPortableLocks(Stage& stage);
 
 }  // namespace cachalot::sim
 

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/types/features.h"
 #include "engine/types/limits.h"
 #include "sim/calm/episodes.h"
 #include "sim/calm/script.h"
@@ -219,13 +218,6 @@ void MoveByRenewing(Stage& stage) {
   ScriptedClient second(stage, hosts[1], {secret});
   const FencingToken token = first.Ask(MakeAcquire(key)).answer.token;
   LocalRequest renew = About(kRenew, key, token);
-  if (!HasPortableLocks(stage)) {
-    second.Expect(second.Send(renew), Outcome::kNotHeld, kHandoverMax);
-    second.Expect(second.Send(About(kRelease, key, token)), Outcome::kNotHeld,
-                  kHandoverMax);
-    first.Ask(About(kRelease, key, token));
-    return;
-  }
   for (const LocalOperation operation : {kCheck, kSetValue, kAwaitLoss})
     second.ExpectRefusal(About(operation, key, token), Outcome::kUnavailable,
                          "renew it here");
@@ -254,16 +246,10 @@ void MoveByRenewing(Stage& stage) {
   stage.AwaitFree(key);
 }
 
-bool SharesGrants(Stage& stage, HostId host) {
-  return (stage.world().node(host)->client().features() &
-          kFeatureSharedGrants) != 0;
-}
-
 // A helper takes the lock again with `holding`, and numbers its own writes.
 void WriteBesideAHelper(Stage& stage) {
   using enum LocalOperation;
   const HostId host = stage.ListHosts().front();
-  if (!SharesGrants(stage, host)) return;
   const std::string key = stage.Key();
   const uint64_t secret = MakeSecret(stage);
   ScriptedClient holder(stage, host, {secret});
@@ -292,8 +278,6 @@ void WriteBesideAHelper(Stage& stage) {
 void PassALock(Stage& stage) {
   using enum LocalOperation;
   const std::vector<HostId> hosts = stage.ListHosts();
-  if (!SharesGrants(stage, hosts.front()) || !SharesGrants(stage, hosts.back()))
-    return;
   const std::string key = stage.Key();
   const uint64_t secret = MakeSecret(stage);
   ScriptedClient sender(stage, hosts.front(), {secret});
@@ -320,7 +304,6 @@ void PassALock(Stage& stage) {
 void GiveOrders(Stage& stage) {
   using enum LocalOperation;
   const HostId host = stage.ListHosts().front();
-  if (!SharesGrants(stage, host)) return;
   for (const uint64_t machine : {0U, 1U}) {
     ScriptedClient administrator(stage, host, {.machine = machine});
     for (const LocalOperation order :

@@ -327,7 +327,7 @@ Demand LockWorkload::DrawDemand(Chance& chance, const std::string& key) const {
     constexpr uint16_t kPermits = 3;
     // As during a deployment that changes the number.
     const bool has_more =
-        options_.has_features && chance.Happens(Rate::Percent(10));
+        options_.mixes_permits && chance.Happens(Rate::Percent(10));
     return {.permits = has_more ? uint16_t{kPermits + 1} : kPermits,
             .takes = static_cast<uint16_t>(
                 chance.Between(uint64_t{1}, uint64_t{kPermits}))};

@@ -61,7 +61,7 @@ struct WorkloadOptions {
   // lists, and a watch that is withdrawn.
   Rate rarities = Rate::Never();
   // Clients sometimes disagree on the number of permits.
-  bool has_features = false;
+  bool mixes_permits = false;
   ResourceOptions resources;
   HistoryRules rules;
 };

@@ -84,8 +84,7 @@ bool LeaveCluster(World& world, Nemesis& nemesis) {
                                     nemesis.options().state_loss_interval);
   for (const HostId leaver : leavers) {
     world.Leave(leaver,
-                {.is_forced = world.IsOld(leaver) ||
-                              nemesis.chance().Happens(Rate::Percent(20))});
+                {.is_forced = nemesis.chance().Happens(Rate::Percent(20))});
     nemesis.UndoAt(world.now() + nemesis.options().downtime.max +
                        nemesis.chance().Draw(nemesis.options().downtime),
                    Restart, leaver, Fault::kLeave);

@@ -36,7 +36,7 @@ size_t FindSpreadTolerance(const CountByZone& members, size_t tolerance) {
 
 struct Census {
   CountByZone members;  // that could vote
-  CountByZone best;     // agents, founders and durable members with a profile
+  CountByZone best;     // agents, founders and durable members
   CountByZone voters;
   bool worker_votes = false;
   bool has_old = false;
@@ -54,8 +54,7 @@ Census TakeCensus(const World& world, const Configuration& configuration) {
       ++census.members[options.zone];
     const bool is_long_lived =
         options.keeps_log || options.is_agent || !options.founders.empty();
-    const bool has_profile = !world.IsOld(host) || options.features != 0;
-    if (is_long_lived && has_profile && reads_log) ++census.best[options.zone];
+    if (is_long_lived && reads_log) ++census.best[options.zone];
     census.has_old |= world.IsOld(host);
     if (!configuration.Contains(node->id())) continue;
     ++census.voters[options.zone];
@@ -98,7 +97,8 @@ std::string FindMisplacedVote(const World& world,
       configuration.features != options.features) {
     return "a feature is not enabled";
   }
-  // Founders beyond voters_max keep their votes, and 0.9.0 knows no preference.
+  // Founders beyond voters_max keep their votes, and an older member may be
+  // unable to vote.
   const auto voters_max = static_cast<size_t>(options.consensus.voters_max);
   if (!census.has_old && voters <= voters_max &&
       PreferredMemberWaits(world, configuration, census)) {

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/types/features.h"
 #include "engine/types/ids.h"
 #include "sim/agents/client_world.h"
 #include "sim/agents/drill.h"
@@ -20,7 +19,7 @@
 
 namespace cachalot::sim {
 
-// Runs a Drill if all members have its features. `hop` is that of Drill::Run().
+// Runs a Drill if all members run. `hop` is that of Drill::Run().
 class ContractDrill : public Workload {
  public:
   // The pointers outlive this object.
@@ -37,10 +36,6 @@ class ContractDrill : public Workload {
     std::vector<HostId> hosts;
     for (const HostId host : world.hosts()) {
       if (!TakesPortableGrants(simulation, host)) return;
-      const ClusterId cluster = world.node(host)->identity().cluster;
-      if ((simulation.judge().configuration(cluster).features &
-           kFeatureCustody) == 0)
-        return;
       hosts.push_back(host);
     }
     if (SendsLittle(world)) return;

@@ -7,7 +7,6 @@
 #include "absl/time/time.h"
 #include "engine/agent/protocol.h"
 #include "engine/node/node.h"
-#include "engine/types/features.h"
 #include "sim/agents/command.h"
 #include "sim/world/instant.h"
 
@@ -20,14 +19,9 @@ constexpr char kMovedKey[] = "the-baton";
 }  // namespace
 
 bool TakesPortableGrants(Simulation& simulation, HostId host) {
-  const World& world = simulation.world();
-  const Node* const node = world.node(host);
-  if (simulation.has_failed() || node == nullptr || world.IsOld(host) ||
-      node->identity().cluster.IsNone()) {
-    return false;
-  }
-  return (simulation.judge().configuration(node->identity().cluster).features &
-          kFeaturePortableGrants) != 0;
+  const Node* const node = simulation.world().node(host);
+  return !simulation.has_failed() && node != nullptr &&
+         !node->identity().cluster.IsNone();
 }
 
 void GrantMoves::CheckLiveness(Simulation& simulation) {

@@ -11,7 +11,7 @@
 
 namespace cachalot::sim {
 
-// Whether the member at `host` runs, and has portable grants enabled.
+// Whether the member at `host` runs, and has a cluster.
 bool TakesPortableGrants(Simulation& simulation, HostId host);
 
 // Demands that a portable grant moves through all members that take such

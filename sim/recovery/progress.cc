@@ -7,7 +7,6 @@
 #include "engine/consensus/consensus.h"
 #include "engine/node/node.h"
 #include "engine/types/action.h"
-#include "engine/types/features.h"
 #include "engine/types/options.h"
 #include "engine/types/request.h"
 #include "sim/judge/placement.h"
@@ -139,10 +138,7 @@ bool Progress::HasConverged() {
         clients_.IsLeaving(host)) {
       return false;
     }
-    const bool can_restore =
-        (judge_.configuration(cluster).features & kFeatureRecovery) != 0 &&
-        node->has_table_copy();
-    if (node->has_pending_values() && can_restore) return false;
+    if (node->has_pending_values() && node->has_table_copy()) return false;
     if (!judge_.configuration(cluster).Contains(node->id())) continue;
     if (node->consensus().applied() < committed) return false;
   }

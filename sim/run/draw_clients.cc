@@ -131,7 +131,7 @@ void DrawAgents(Plan& plan, ChoiceSource* choices) {
   for (HostOptions& host : plan.hosts) {
     host.node.lease.promise_max = absl::ZeroDuration();
   }
-  if (plan.workload.has_features) plan.agents.embedder_name = "the workload";
+  plan.agents.embedder_name = "the workload";
   Chance chance(choices, "plan-agents");
   if (!chance.Happens(Rate::Percent(45))) return;
   plan.agents.has_agents = true;

@@ -27,11 +27,6 @@ constexpr uint64_t kHostsMax = 9;
 // No machine has this number.
 constexpr HostId kUnusedHost = HostId(99);
 
-// The features of release 0.9.0 or 0.9.1.
-uint32_t DrawOldFeatures(Chance& chance) {
-  return chance.Happens(Rate::Percent(50)) ? 0 : kFeaturesOfRelease091;
-}
-
 }  // namespace
 
 // The first machine founds the cluster and the others join it through their
@@ -188,16 +183,6 @@ void DrawWorkers(Plan& plan, ChoiceSource* choices) {
       static_cast<uint32_t>(chance.Between(uint64_t{2000}, uint64_t{20000}))};
 }
 
-// A few clusters follow the rules of an older release.
-void DrawFeatures(Plan& plan, ChoiceSource* choices) {
-  Chance chance(choices, "plan-features");
-  const uint32_t features = chance.Happens(Rate::Percent(10))
-                                ? DrawOldFeatures(chance)
-                                : kAllFeatures;
-  for (HostOptions& host : plan.hosts) host.node.features = features;
-  plan.workload.has_features = features != 0;
-}
-
 // Some agents run an older release, and the others have a feature that it
 // lacks.
 void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
@@ -208,9 +193,8 @@ void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
   }
   for (HostOptions& host : plan.hosts) {
     host.node.is_agent = true;
-    host.node.features = kAllFeatures;
+    host.node.features = kNextFeatures;
     host.is_old = chance.Happens(Rate::Percent(50));
-    host.old_features = DrawOldFeatures(chance);
   }
   const bool rolls_back =
       plan.hosts[0].keeps_disk && chance.Happens(Rate::Percent(50));
@@ -222,7 +206,6 @@ void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
       continue;
     }
     host.is_old = true;
-    host.old_features = kFeaturesOfRelease0100;
     host.upgrades = HostOptions::Upgrades::kBackAndForth;
   }
   // Once the feature is enabled, an old member cannot take the last vote.

@@ -12,7 +12,6 @@ namespace cachalot::sim {
 void DrawHosts(Plan& plan, ChoiceSource* choices);
 void DrawFounding(Plan& plan, ChoiceSource* choices);
 void DrawWorkers(Plan& plan, ChoiceSource* choices);
-void DrawFeatures(Plan& plan, ChoiceSource* choices);
 void DrawUpgrade(Plan& plan, ChoiceSource* choices);
 void DrawMembersWithoutLog(Plan& plan, ChoiceSource* choices);
 void DrawShortDepartures(Plan& plan, ChoiceSource* choices);

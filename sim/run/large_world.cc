@@ -38,7 +38,6 @@ class LargeWorld : private Workload {
     world_.set_gateway(&clients_);
     for (uint64_t i = 1; i <= members; ++i) {
       HostOptions host;
-      host.node.features = kAllFeatures;
       host.node.bootstrap = i == 1;
       for (uint64_t seed_host = 1; seed_host <= kFounders; ++seed_host) {
         if (seed_host != i)

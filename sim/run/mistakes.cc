@@ -42,7 +42,7 @@ std::vector<HostOptions> MistakeTrial::MakeHosts(const Options& options) {
     host.keeps_disk = host.keeps_memory = true;
     host.save_delay = {absl::Milliseconds(1), absl::Milliseconds(20)};
     host.is_old = options.mistakes.front() == Mistake::kRollback;
-    host.old_features = kFeaturesOfRelease0100;
+    host.node.features = kNextFeatures;
     host.upgrades = HostOptions::Upgrades::kByOperator;
     NodeOptions& node = host.node;
     node.keeps_log = node.is_agent = true;
@@ -225,7 +225,7 @@ void MistakeTrial::RestoreLateBackup() {
 void MistakeTrial::UpgradeAndRollBack() {
   const ClusterId cluster = FindCluster();
   const auto is_final = [&] {
-    return simulation_.judge().configuration(cluster).features == kAllFeatures;
+    return simulation_.judge().configuration(cluster).features == kNextFeatures;
   };
   const FencingToken job = TakeLock("upgrade job");
   const bool is_held = chance_.Happens(Rate::Percent(50));

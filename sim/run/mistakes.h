@@ -33,7 +33,7 @@ class MistakeTrial : public Workload {
     kForcedBootstrap,  // at a member that has the log
     kAllLeave,         // instead of stopping
     kLateBackup,       // by a member that joined after a raise; only last
-    kRollback,         // of an upgrade from 0.10.0; only first
+    kRollback,         // of an upgrade; only first
   };
   struct Options {
     uint64_t machines = 3;   // at least 2

@@ -1,11 +1,11 @@
 #include "sim/run/plan.h"
 
+#include <algorithm>
 #include <cstddef>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/overloaded.h"
-#include "engine/types/features.h"
 #include "sim/run/random_plan.h"
 #include "sim/world/chance.h"
 #include "sim/world/fault.h"
@@ -38,7 +38,7 @@ Plan Plan::ForTrial(const WideAreaTrial::Options& trial) {
   plan.hosts = WideAreaTrial::MakeHosts(trial);
   plan.workload.clients_per_host = 1;
   plan.workload.think = absl::Seconds(3);
-  plan.workload.has_features = true;
+  plan.workload.mixes_permits = true;
   plan.judge.one_birth = true;
   return plan;
 }
@@ -51,7 +51,7 @@ Plan Plan::ForMistakes(const MistakeTrial::Options& mistakes) {
   plan.world.network.datagrams_pass_cuts = false;
   plan.workload.clients_per_host = 1;
   plan.workload.think = absl::Seconds(2);
-  plan.workload.has_features = true;
+  plan.workload.mixes_permits = true;
   plan.judge.clusters_apart = true;
   return plan;
 }
@@ -126,9 +126,7 @@ Plan Plan::Draw(ChoiceSource* choices) {
 }
 
 bool Plan::is_current() const {
-  return absl::c_all_of(hosts, [](const HostOptions& host) {
-    return !host.is_old && host.node.features == kAllFeatures;
-  });
+  return std::ranges::none_of(hosts, &HostOptions::is_old);
 }
 
 std::string Plan::Describe() const {

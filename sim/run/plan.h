@@ -89,7 +89,7 @@ struct Plan {
   bool has_large_table() const {
     return hosts[0].node.consensus.portions.lock_bytes == Portions().lock_bytes;
   }
-  // All machines run this release, with all its features.
+  // No machine runs an older release.
   bool is_current() const;
 };
 

@@ -45,7 +45,7 @@ Plan DrawRandomPlan(ChoiceSource* choices) {
       plan.only_leaves() ||
       Chance(choices, "plan-last-leave").Happens(Rate::Percent(40));
   DrawWorkers(plan, choices);
-  DrawFeatures(plan, choices);
+  plan.workload.mixes_permits = true;
   DrawUpgrade(plan, choices);
   DrawReordering(plan, choices);
   DrawRarities(plan, choices);

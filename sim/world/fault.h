@@ -55,7 +55,7 @@ enum class Fault : uint8_t {
   kRollback,      // a machine starts with an old copy of its disk
   kClone,         // or with one of another machine, which runs on
   kDeployment,    // all workers are killed at once, and start again
-  kUpgrade,       // a machine that ran release 0.9.0 starts this one
+  kUpgrade,       // a machine starts the next release
   kSplit,         // three groups bootstrap a cluster each before they meet
   kRestore,       // all disks are replaced, and a backup is restored
   kEmptyStart,    // the same without a backup
@@ -65,7 +65,7 @@ enum class Fault : uint8_t {
   kEndedCluster,  // all members were told to leave, or a needed voter was
                   // forced to
   kMistake,       // of the operator: MistakeTrial
-  kDowngrade,     // a machine returns to release 0.10.0
+  kDowngrade,     // a machine returns to the former release
 };
 inline constexpr size_t kNemesisFaultCount = 21;
 inline constexpr size_t kFaultCount = 53;

@@ -12,13 +12,6 @@ namespace cachalot::sim {
 // REQUIRES: `bytes` are a parcel, or were encoded by engine/wire/codec.h.
 std::string AsOtherVersion(std::string bytes);
 
-// The same message without the fields that an older release neither writes nor
-// reads: 0.9.1 if it `has_profiles`, else 0.9.0. A parcel becomes noise.
-std::string AsOldRelease(const std::string& bytes, bool has_profiles);
-
-// The same message without the fields that release 0.10.0 does not know.
-std::string AsRelease0100(const std::string& bytes);
-
 }  // namespace cachalot::sim
 
 #endif  // SIM_WORLD_OTHER_VERSION_H_

@@ -128,7 +128,7 @@ void World::ChooseRelease(HostId id, const std::optional<SavedState>& saved) {
   const bool may_roll_back =
       options.upgrades == HostOptions::Upgrades::kBackAndForth &&
       saved.has_value() && !OpenStoredLog(*saved, 0).ok() &&
-      OpenStoredLog(*saved, options.old_features).ok();
+      OpenStoredLog(*saved, kAllFeatures).ok();
   const bool may_be_old =
       may_roll_back || (options.is_old && !saved.has_value());
   Install(id, may_be_old && !Chance(choices_, "upgrade",
@@ -168,12 +168,7 @@ NodeOptions World::OptionsOfNextProcess(HostId id) {
   // A person bootstraps a cluster once.
   if (!std::exchange(host.bootstraps, false) && host.process > 1)
     options.bootstrap = false;
-  if (host.options.is_old) {
-    options.features = host.options.old_features;
-    options.finalize_after = absl::ZeroDuration();
-    if (options.on_split == OnSplit::kProtect)
-      options.on_split = OnSplit::kMerge;
-  }
+  if (host.options.is_old) options.features = kAllFeatures;
   if (host.options.keeps_memory) {
     options.memory = host.disk.contents().memory.value_or(Memory{.starts = 0});
     ++options.memory->starts;
@@ -688,62 +683,48 @@ void World::Perform(HostId id, const Action& action) {
   }
   Host& host = At(id);
   const Address self = HostAddress(id);
-  std::visit(
-      Overloaded{
-          [&](const SendDatagram& send) {
-            network_.SendDatagram(now_, self, send.to,
-                                  InVersionOf(host, send.to, send.bytes));
-          },
-          [&](const AnswerFrame& answer) {
-            if (!MayTalk(id, answer.to)) return;
-            network_.AnswerFrame(now_, self, answer.to,
-                                 InVersionOf(host, answer.to, answer.bytes));
-          },
-          [&](const SendFrame& send) {
-            if (!MayTalk(id, send.to)) return;
-            network_.SendFrame(
-                now_, self, send.to,
-                Signed(id, InVersionOf(host, send.to, send.bytes)));
-          },
-          [&](const SaveState& order) { Save(id, order); },
-          [&](const AnswerRequest& answer) {
-            if (gateway_ == nullptr) notices_.push_back({id, answer});
-          },
-          [&](const NotifyHolder& notice) {
-            if (gateway_ == nullptr && notice.anchor.IsNone())
-              notices_.push_back({id, notice});
-          },
-          [&](const AnnounceStanding& standing) {
-            notices_.push_back({id, standing});
-            host.was_kicked |= standing.was_kicked;
-          },
-          [&](const LeaveCompleted& completed) {
-            notices_.push_back({id, completed});
-            host.has_exited = !host.options.is_driven;
-          },
-          [](const AnnounceSession&) {},
-          [&](const LeaveRefused&) {
-            fault_counts_.AddAll(Fault::kRefusedLeave);
-          },
-      },
-      action);
+  std::visit(Overloaded{
+                 [&](const SendDatagram& send) {
+                   network_.SendDatagram(now_, self, send.to,
+                                         InVersionOf(host, send.bytes));
+                 },
+                 [&](const AnswerFrame& answer) {
+                   if (!MayTalk(id, answer.to)) return;
+                   network_.AnswerFrame(now_, self, answer.to,
+                                        InVersionOf(host, answer.bytes));
+                 },
+                 [&](const SendFrame& send) {
+                   if (!MayTalk(id, send.to)) return;
+                   network_.SendFrame(
+                       now_, self, send.to,
+                       Signed(id, InVersionOf(host, send.bytes)));
+                 },
+                 [&](const SaveState& order) { Save(id, order); },
+                 [&](const AnswerRequest& answer) {
+                   if (gateway_ == nullptr) notices_.push_back({id, answer});
+                 },
+                 [&](const NotifyHolder& notice) {
+                   if (gateway_ == nullptr && notice.anchor.IsNone())
+                     notices_.push_back({id, notice});
+                 },
+                 [&](const AnnounceStanding& standing) {
+                   notices_.push_back({id, standing});
+                   host.was_kicked |= standing.was_kicked;
+                 },
+                 [&](const LeaveCompleted& completed) {
+                   notices_.push_back({id, completed});
+                   host.has_exited = !host.options.is_driven;
+                 },
+                 [](const AnnounceSession&) {},
+                 [&](const LeaveRefused&) {
+                   fault_counts_.AddAll(Fault::kRefusedLeave);
+                 },
+             },
+             action);
 }
 
-std::string World::InVersionOf(const Host& host, const Address& to,
-                               const std::string& bytes) const {
-  if (host.speaks_other_version) return AsOtherVersion(bytes);
-  const std::optional<HostId> receiver = HostAt(to);
-  const HostOptions& from = host.options;
-  const HostOptions& other =
-      receiver.has_value() ? At(*receiver).options : from;
-  if (!from.is_old && !other.is_old) return bytes;
-  const auto features_of = [](const HostOptions& end) {
-    return end.is_old ? end.old_features : kAllFeatures;
-  };
-  const uint32_t common = features_of(from) & features_of(other);
-  const std::string known = AsRelease0100(bytes);
-  return common == kFeaturesOfRelease0100 ? known
-                                          : AsOldRelease(known, common != 0);
+std::string World::InVersionOf(const Host& host, const std::string& bytes) {
+  return host.speaks_other_version ? AsOtherVersion(bytes) : bytes;
 }
 
 void World::Save(HostId id, const SaveState& order) {

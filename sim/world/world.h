@@ -48,11 +48,9 @@ struct HostOptions {
   bool keeps_memory = false;
   // An application beside agents: the cluster must not depend on it.
   bool is_worker = false;
-  // It runs an older release until a restart upgrades it, which has only
-  // `old_features`. Without any it is 0.9.0, and neither sends nor receives
-  // profiles.
+  // It runs an older release, without kFeatureSpare, until a restart upgrades
+  // it.
   bool is_old = false;
-  uint32_t old_features = 0;
   enum class Upgrades : uint8_t {
     kAtRandom,
     kBackAndForth,  // a restart may also roll it back, if its log allows that
@@ -388,8 +386,7 @@ class World {
   void ArmWake(HostId host);
   void Step(HostId host, const Now& now, const Event& event);
   void Save(HostId host, const SaveState& order);
-  std::string InVersionOf(const Host& host, const Address& to,
-                          const std::string& bytes) const;
+  static std::string InVersionOf(const Host& host, const std::string& bytes);
   void Perform(HostId host, const Action& action);
   void Stop(HostId host);
   // The process is gone, and with it what it was saving.

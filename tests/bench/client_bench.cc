@@ -70,6 +70,7 @@ class Holder {
       reply.index = LogIndex(++index_);
       if (std::holds_alternative<OpenSession>(command)) {
         reply.kind = Reply::Kind::kOpened;
+        reply.features = kAllFeatures;
       } else if (const auto* keep = std::get_if<KeepAlive>(&command)) {
         reply.kind = Reply::Kind::kKept;
         reply.renewal = keep->renewal;

@@ -186,9 +186,7 @@ void ContractDriver::Check(const AnnounceSession& action) {
   CHECK(!has_left_) << "announces after LeaveCompleted";
   if (action.session == session_.session) {
     CHECK(action.belief_end >= session_.belief_end) << "the end moved back";
-    CHECK(action.belief_end != session_.belief_end ||
-          action.features != session_.features)
-        << "announces no news";
+    CHECK(action.belief_end != session_.belief_end) << "announces no news";
   }
   session_ = action;
 }

@@ -53,6 +53,11 @@ class Forger : private MessageGenerator {
   uint64_t Between(uint64_t low, uint64_t high) override;
   // A node rightly refuses to restart with features that it lacks.
   uint64_t DrawBits() override { return DrawNumber() & kAllFeatures; }
+  // A node ignores most of what comes without kBaseFeatures.
+  uint32_t DrawFeatures() override {
+    return Between(0, 7) == 7 ? static_cast<uint32_t>(DrawBits())
+                              : kAllFeatures;
+  }
   uint64_t DrawNumber() override { return DrawNear(1); }
   uint64_t DrawOrdinal() override { return DrawNear(4); }
   uint64_t DrawOffset() override {

@@ -610,8 +610,10 @@ mutants(
             "//engine/requests:request_router.cc": ["kicked_member_is_kept_alive"],
             "//engine/core:voter_health.cc": ["kicked_member_votes_again"],
         },
-        "//tests/engine/node:ranking_test": {
+        "//tests/engine/node:old_log_test": {
             "//engine/requests:request_router.cc": ["feature_used_before_it_is_enabled"],
+        },
+        "//tests/engine/node:ranking_test": {
             "//engine/core:sender.cc": ["entries_sent_without_their_features"],
             "//engine/core:voter_health.cc": ["vote_won_back_at_once"],
             "//engine/core:upgrade.cc": ["feature_enabled_by_the_leader_alone"],

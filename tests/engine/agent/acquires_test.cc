@@ -157,29 +157,25 @@ TEST_F(AgentAcquiresTest, PastItsShareOnlyAnAcquireThatWouldWaitIsBusy) {
   EXPECT_EQ(OutcomeOf(failed), Outcome::kUnknown);
 }
 
-// --- Retries while a voter runs 0.9.0 ----------------------------------------
+// --- Retries -----------------------------------------------------------------
 
 TEST_F(AgentAcquiresTest, AnIdempotencyKeyHasOneOwner) {
-  Start({}, /*features=*/0);
   Send(kOwn, Acquire());
-  EXPECT_EQ(OutcomeOf(Send(kOwn, Acquire("key", "you"))), Outcome::kRefused);
   Grant();
   EXPECT_EQ(OutcomeOf(Send(kOwn, Acquire("key", "you"))), Outcome::kRefused);
 }
 
 TEST_F(AgentAcquiresTest, AnIdempotencyKeyConcernsOnlyItsOwnLock) {
-  Start({}, /*features=*/0);
   Send(kOwn, Acquire("a"));
   Send(kOwn, Acquire("b"));
   EXPECT_EQ(CountWithdrawals(), 0);
   Grant();
   EXPECT_FALSE(replies_.contains(Send(kOwn, Acquire("c"))));
-  EXPECT_EQ(OutcomeOf(Cancel("d")), Outcome::kNotHeld);
+  EXPECT_FALSE(replies_.contains(Cancel("d")));
   EXPECT_EQ(custodian_.grant_count(), 1);
 }
 
 TEST_F(AgentAcquiresTest, ARetryTakesOverItsGrantUntilThatIsRevoked) {
-  Start({}, /*features=*/0);
   Hold();
   EXPECT_EQ(OutcomeOf(Ask(kOther, "key")), Outcome::kOk);
   EXPECT_EQ(custodian_.FindGrant(token_)->named_by, kOther);
@@ -187,7 +183,7 @@ TEST_F(AgentAcquiresTest, ARetryTakesOverItsGrantUntilThatIsRevoked) {
   EXPECT_EQ(OutcomeOf(Ask(kOther, "key")), Outcome::kUnavailable);
 }
 
-TEST_F(AgentAcquiresTest, BeforeTheFirstSessionACancellationGoesToTheNode) {
+TEST_F(AgentAcquiresTest, ACancellationWithoutAGrantGoesToTheNode) {
   custodian_ = DrivenCustodian();
   custodian_.Step(now_, ClientConnected{kOwn, {}});
   Cancel("key");
@@ -219,14 +215,10 @@ TEST_F(AgentAcquiresTest, OnlyAFailureInTheBackgroundIsANotice) {
 }
 
 TEST_F(AgentAcquiresTest, TheEndOfAReplacedCopyIsNoNotice) {
-  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
-    Start({}, features);
-    AskInBackground();
-    AskInBackground();
-    ReplyAt(0, {.outcome = features == 0 ? Outcome::kWithdrawn
-                                         : Outcome::kUnavailable});
-    EXPECT_FALSE(replies_.contains(Listen(kOwn)));
-  }
+  AskInBackground();
+  AskInBackground();
+  ReplyAt(0, {.outcome = Outcome::kUnavailable});
+  EXPECT_FALSE(replies_.contains(Listen(kOwn)));
 }
 
 TEST_F(AgentAcquiresTest, ABackgroundWaitEndsWithItsLifeline) {

@@ -92,8 +92,7 @@ TEST_F(AttachedLocksTest, ASharedRenewalMovesItsAnchorAtMostOnce) {
 TEST_F(AttachedLocksTest, ADetachedLockOutlastsASessionButNotItsCluster) {
   const auto open = [this](const SessionId& session) {
     custodian_.Step(now_, AnnounceSession{.session = session,
-                                          .belief_end = now_.fast + kLease,
-                                          .features = kAllFeatures});
+                                          .belief_end = now_.fast + kLease});
   };
   open({NodeId{1, 1}, 1});
   Share();

@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/checksum.h"
-#include "engine/types/features.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/engine/agent/driven_custodian.h"
@@ -32,8 +31,7 @@ class ClientGateTest : public testing::Test {
   }
 
   ClientGateTest() {
-    Step(AnnounceSession{.belief_end = FastInstant::Never(),
-                         .features = kAllFeatures});
+    Step(AnnounceSession{.belief_end = FastInstant::Never()});
     Step(ClientConnected{kUser, {.principal = 1}, {}, {"user:1", "group:7"}});
     Step(ClientConnected{
         kWeb, {.principal = 2, .machine = 1}, {}, {"cert:web"}});

@@ -8,7 +8,6 @@
 #include <variant>
 #include <vector>
 
-#include "engine/types/features.h"
 #include "gtest/gtest.h"
 #include "tests/engine/agent/driven_custodian.h"
 
@@ -25,13 +24,12 @@ class CustodianTest : public testing::Test {
 
   CustodianTest() { Start({}); }
 
-  void Start(const AgentLimits& limits, uint32_t features = kAllFeatures) {
+  void Start(const AgentLimits& limits, bool is_portable = true) {
     custodian_ = DrivenCustodian({.limits = limits});
-    is_portable_ = features != 0;
+    is_portable_ = is_portable;
     custodian_.Step(now_,
                     AnnounceSession{.belief_end = now_.fast + absl::Seconds(9),
-                                    .validity_max = absl::Minutes(1),
-                                    .features = features});
+                                    .validity_max = absl::Minutes(1)});
     for (const ConnectionId id : {kOwn, kOther}) {
       custodian_.Step(now_, ClientConnected{id,
                                             {.principal = 1,

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/types/features.h"
 #include "gtest/gtest.h"
 #include "tests/engine/agent/custodian_fixture.h"
 
@@ -16,8 +15,8 @@ namespace cachalot {
 namespace {
 
 TEST_F(CustodianTest, AClosedConnectionProvesNothing) {
-  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
-    Start({}, features);
+  for (const bool is_portable : {true, false}) {
+    Start({}, is_portable);
     const absl::Duration promise = Hold();
     ASSERT_GT(promise, absl::Seconds(3));
     custodian_.Step(now_, ClientDisconnected{kOwn});
@@ -123,11 +122,6 @@ TEST_F(CustodianTest, LeavingGivesUpItsRevocationsWithTheSession) {
   EXPECT_TRUE(custodian_.AsksToLeave(now_));
 }
 
-TEST_F(CustodianTest, AnAnchorNeedsItsFeature) {
-  Start({}, kFeaturesOfRelease0100);
-  EXPECT_EQ(OutcomeOf(Ask(kOwn, "cachalot lease 1 ")), Outcome::kInvalid);
-}
-
 TEST_F(CustodianTest, ItsOwnStallIsNoSilenceOfAClient) {
   Greet(kOwn, /*is_concurrent=*/true);
   const uint64_t id = Ask(kOwn, "key");
@@ -138,7 +132,7 @@ TEST_F(CustodianTest, ItsOwnStallIsNoSilenceOfAClient) {
 }
 
 TEST_F(CustodianTest, ALockThatCannotMoveStaysBoundToItsClosedConnection) {
-  Start({}, 0);
+  Start({}, /*is_portable=*/false);
   Hold();
   custodian_.Step(now_, ClientDisconnected{kOwn});
   Name(kOther, kRenew, 7);
@@ -159,8 +153,7 @@ TEST_F(CustodianTest, AKeepAliveLengthensNoPromise) {
   const FastInstant end = now_.fast + Hold();
   Pass(absl::Seconds(10));
   custodian_.Step(now_,
-                  AnnounceSession{.belief_end = now_.fast + absl::Seconds(9),
-                                  .features = kAllFeatures});
+                  AnnounceSession{.belief_end = now_.fast + absl::Seconds(9)});
   EXPECT_LE(now_.fast + replies_.at(Name(kOwn, kCheck, 7)).belief,
             end + absl::Milliseconds(1));
 }
@@ -182,7 +175,7 @@ TEST_F(CustodianTest, AnotherProcessOfTheUserIsNotTheHolder) {
 }
 
 TEST_F(CustodianTest, AStrangerThatChecksAnOrphanDoesNotTakeItAlong) {
-  Start({}, 0);
+  Start({}, /*is_portable=*/false);
   Hold();
   custodian_.Step(now_, ClientDisconnected{kOwn});
   Name(kOther, kCheck, 8);
@@ -191,7 +184,7 @@ TEST_F(CustodianTest, AStrangerThatChecksAnOrphanDoesNotTakeItAlong) {
 }
 
 TEST_F(CustodianTest, ARevocationIsToldAndWaitsForThePromise) {
-  Start({}, 0);
+  Start({}, /*is_portable=*/false);
   const absl::Duration promise = Hold();
   const uint64_t listener =
       Send(kOwn,
@@ -208,7 +201,7 @@ TEST_F(CustodianTest, ARevocationIsToldAndWaitsForThePromise) {
 }
 
 TEST_F(CustodianTest, AFastClockThatJumpsEndsNoPromise) {
-  Start({}, 0);
+  Start({}, /*is_portable=*/false);
   const absl::Duration promise = Hold();
   now_.fast = now_.fast + absl::Hours(1);
   custodian_.Step(now_, NotifyHolder{.request = request_,
@@ -223,7 +216,7 @@ TEST_F(CustodianTest, AFastClockThatJumpsEndsNoPromise) {
 }
 
 TEST_F(CustodianTest, ALockThatCannotMoveIsPromisedWithinTheLeaveTimeout) {
-  Start({}, /*features=*/0);
+  Start({}, /*is_portable=*/false);
   const absl::Duration promise = Hold();
   EXPECT_GT(promise, absl::ZeroDuration());
   EXPECT_LT(promise, LeaseOptions().leave_timeout);
@@ -265,8 +258,7 @@ TEST_F(CustodianTest, AWaiterKeepsItsPlaceForAMomentWithoutItsConnection) {
   EXPECT_EQ(custodian_.withdrawals.size(), 1);
 }
 
-TEST_F(CustodianTest, ARetryGetsTheSameGrantWhileAVoterIsOld) {
-  Start({}, 0);
+TEST_F(CustodianTest, ARetryGetsTheSameGrant) {
   Hold();
   EXPECT_EQ(replies_.at(Ask(kOther, "key")).answer.token, token_);
   EXPECT_TRUE(submitted().empty());
@@ -520,8 +512,8 @@ TEST_F(CustodianTest, BehindAProxyOnlyALifelineKeepsTheLockOfASilentJob) {
 }
 
 TEST_F(CustodianTest, AnUnclaimedGrantStaysIfItsHolderShowsUpInTime) {
-  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
-    Start({}, features);
+  for (const bool is_portable : {true, false}) {
+    Start({}, is_portable);
     Ask(kOwn, "key");
     custodian_.Step(now_, ClientDisconnected{kOwn});
     Grant();
@@ -543,7 +535,7 @@ TEST_F(CustodianTest, AnUnclaimedGrantThatIsRevokedIsUndoneAtOnce) {
 }
 
 TEST_F(CustodianTest, AGrantThatIsAboutToBeUndoneIsNotPromised) {
-  Start({}, /*features=*/0);
+  Start({}, /*is_portable=*/false);
   Ask(kOwn, "key");
   custodian_.Step(now_, ClientDisconnected{kOwn});
   Grant();
@@ -570,17 +562,15 @@ TEST_F(CustodianTest, AWaiterThatDiesLosesItsPlaceAndItsGrantAtOnce) {
   EXPECT_FALSE(std::get<ReleaseRequest>(submitted().at(0).body).is_lost);
 }
 
-TEST_F(CustodianTest, ARetryKeepsItsPlaceUnlessTheClusterCannotRecognizeIt) {
-  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
-    Start({.acquires = 1}, features);
-    const uint64_t first = Ask(kOwn, "key");
-    EXPECT_FALSE(replies_.contains(Ask(kOther, "key")));
-    EXPECT_EQ(custodian_.withdrawals.empty(), is_portable_);
-    EXPECT_EQ(replies_.erase(first) == 0, is_portable_);
-    submitted().pop_back();
-    Complete(Outcome::kUnavailable);
-    EXPECT_EQ(replies_.contains(first), is_portable_) << "it has one reply";
-  }
+TEST_F(CustodianTest, ARetryKeepsItsPlace) {
+  Start({.acquires = 1});
+  const uint64_t first = Ask(kOwn, "key");
+  EXPECT_FALSE(replies_.contains(Ask(kOther, "key")));
+  EXPECT_TRUE(custodian_.withdrawals.empty());
+  EXPECT_FALSE(replies_.contains(first));
+  submitted().pop_back();
+  Complete(Outcome::kUnavailable);
+  EXPECT_TRUE(replies_.contains(first));
 }
 
 TEST_F(CustodianTest, APortableLockOutlivesTheSessionOfItsAgent) {
@@ -615,8 +605,8 @@ TEST_F(CustodianTest, EveryAnswerAboutARevokedLockHasTheFirstReason) {
 }
 
 TEST_F(CustodianTest, ALockEndsWithTheConnectionThatHasTakenItOver) {
-  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
-    Start({}, features);
+  for (const bool is_portable : {true, false}) {
+    Start({}, is_portable);
     Hold();
     custodian_.Step(now_, ClientDisconnected{kOwn});
     EXPECT_EQ(OutcomeOf(Name(kOther, kCheck, 7)) == Outcome::kOk,
@@ -666,13 +656,13 @@ TEST_F(CustodianTest, AnotherUserNeedsTheSecretOfTheHolder) {
 }
 
 TEST_F(CustodianTest, ALockThatCannotMoveIsNotPromisedBeyondTheSession) {
-  Start({}, /*features=*/0);
+  Start({}, /*is_portable=*/false);
   Pass(absl::Seconds(8));
   EXPECT_EQ(Hold(), absl::Seconds(1));
 }
 
 TEST_F(CustodianTest, AnIdempotencyKeyWithOtherLocksIsNoRetry) {
-  Start({}, /*features=*/0);
+  Start({}, /*is_portable=*/false);
   Hold();
   const uint64_t id =
       Send(kOwn, {.operation = kAcquire,

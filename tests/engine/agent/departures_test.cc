@@ -98,8 +98,8 @@ TEST_F(AgentConnectionsTest, OnlyTheHolderChangesABinding) {
 }
 
 TEST_F(AgentConnectionsTest, TheProcessThatAdoptsAnOrphanMayReleaseIt) {
-  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
-    Start({}, features);
+  for (const bool is_portable : {true, false}) {
+    Start({}, is_portable);
     Hold(/*secret=*/0);
     Close(kOwn);
     is_portable_ ? RenewAndBind(kOther, 0) : Name(kOther, kCheck, 0);
@@ -201,8 +201,8 @@ TEST_F(AgentLeavingTest, AProcessThatEndsWaitsForItsClients) {
 }
 
 TEST_F(AgentLeavingTest, OnlyALockThatEndsWithTheMemberIsLoggedAsLost) {
-  const auto is_logged = [this](uint32_t features, bool is_revoked) {
-    Start({}, features);
+  const auto is_logged = [this](bool is_portable, bool is_revoked) {
+    Start({}, is_portable);
     Hold();
     if (is_revoked) Notify(Belief::kSuspect, LossReason::kRevoked);
     custodian_.changes.clear();
@@ -210,9 +210,9 @@ TEST_F(AgentLeavingTest, OnlyALockThatEndsWithTheMemberIsLoggedAsLost) {
     EXPECT_EQ(custodian_.grant_count(), 0);
     return !custodian_.changes.empty();
   };
-  EXPECT_FALSE(is_logged(kAllFeatures, /*is_revoked=*/false));
-  EXPECT_TRUE(is_logged(kAllFeatures, /*is_revoked=*/true));
-  EXPECT_TRUE(is_logged(/*features=*/0, /*is_revoked=*/false));
+  EXPECT_FALSE(is_logged(/*is_portable=*/true, /*is_revoked=*/false));
+  EXPECT_TRUE(is_logged(/*is_portable=*/true, /*is_revoked=*/true));
+  EXPECT_TRUE(is_logged(/*is_portable=*/false, /*is_revoked=*/false));
 }
 
 TEST_F(AgentLeavingTest, AsksForATurnWhenTheLastHolderHasReleased) {

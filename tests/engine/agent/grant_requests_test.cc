@@ -199,14 +199,6 @@ TEST_F(GrantRequestsTest, APassGivesTheLockToAnotherHolder) {
   EXPECT_TRUE(HasReleased());
 }
 
-TEST_F(GrantRequestsTest, APassNeedsASessionAndItsFeature) {
-  custodian_ = DrivenCustodian();
-  custodian_.Step(now_, ClientConnected{kOther, {}});
-  EXPECT_EQ(OutcomeOf(PassLockOn()), Outcome::kUnavailable);
-  Start({}, kFeaturesOfRelease0100);
-  EXPECT_EQ(OutcomeOf(PassLockOn()), Outcome::kInvalid);
-}
-
 TEST_F(GrantRequestsTest, TheUnansweredRequestsOfHoldersAreLimited) {
   Start({.upkeep = 1});
   lease_ = absl::Hours(1);

@@ -21,8 +21,7 @@ class LapsedGrantsTest : public CustodianTest {
   void OpenSession() {
     custodian_.Step(now_,
                     AnnounceSession{.belief_end = now_.fast + absl::Hours(2),
-                                    .validity_max = absl::Minutes(1),
-                                    .features = kAllFeatures});
+                                    .validity_max = absl::Minutes(1)});
     Pass();
   }
   template <typename Body>
@@ -157,14 +156,11 @@ TEST_F(LapsedGrantsTest, ALockThatEndsSoonAnywayIsLeftAlone) {
 }
 
 TEST_F(LapsedGrantsTest, ALockThatCouldNotBeReclaimedIsNotRemembered) {
-  for (const bool is_portable : {false, true}) {
-    Start({}, is_portable ? kFeaturesOfRelease091 : kAllFeatures);
-    is_portable_ = is_portable;
-    Hold();
-    Notify(Belief::kLost, LossReason::kKicked);
-    Kill(kOwn);
-    ExpectNothingLeft();
-  }
+  Start({}, /*is_portable=*/false);
+  Hold();
+  Notify(Belief::kLost, LossReason::kKicked);
+  Kill(kOwn);
+  ExpectNothingLeft();
 }
 
 TEST_F(LapsedGrantsTest, TheReleaseOfARevokedLockIsNotRepeated) {
@@ -228,8 +224,7 @@ TEST_F(LapsedGrantsTest, ALeaveWaitsForALockThatIsReclaimedMeanwhile) {
   const NodeId self = {1, 1};
   EndSession();
   custodian_.Step(now_, AnnounceSession{.session = {self, 2},
-                                        .belief_end = now_.fast + kLease,
-                                        .features = kAllFeatures});
+                                        .belief_end = now_.fast + kLease});
   Kill(kOwn);
   Locate(self);
   custodian_.Step(now_, LeaveBegun());

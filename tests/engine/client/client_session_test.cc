@@ -41,12 +41,11 @@ class ClientSessionTest : public testing::Test {
 
 TEST_F(ClientSessionTest, TheNextSessionInheritsNoValidity) {
   Open();
-  const FastInstant opened = now_;
-  EXPECT_TRUE(session_.IsConfirmedSince(opened));
   const Reply late = SendKeepAlive();
   session_.OpenNext(now_);
   EXPECT_EQ(session_.valid_until(), now_);
-  EXPECT_FALSE(session_.IsConfirmedSince(opened));
+  EXPECT_EQ(session_.LatestTimeBefore(LogIndex(99), FastInstant()),
+            FastInstant());
   Open();
   EXPECT_EQ(session_.valid_until(),
             now_ + BeliefSpan(options_.session_ttl, options_));
@@ -57,7 +56,8 @@ TEST_F(ClientSessionTest, ValidityEndsWithTheCluster) {
   Open();
   session_.Reset(now_, NodeId{0, 2});
   EXPECT_EQ(session_.valid_until(), now_);
-  EXPECT_FALSE(session_.IsConfirmedSince(now_));
+  EXPECT_EQ(session_.LatestTimeBefore(LogIndex(99), FastInstant()),
+            FastInstant());
   session_.BeginClose(now_);
   EXPECT_EQ(session_.state(), ClientSession::State::kClosed);
 }

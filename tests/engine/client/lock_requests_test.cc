@@ -24,10 +24,7 @@ class LockRequestsTest : public testing::Test {
   static constexpr Portable kAttempt = {.holder = 7, .attempt = 1};
   static constexpr Portable kMove = {.holder = 7, .resumes = kToken};
 
-  LockRequestsTest() {
-    lone_.Open();
-    client().NoteFeatures(kAllFeatures);
-  }
+  LockRequestsTest() { lone_.Open(); }
 
   Client& client() { return lone_.client(); }
   RequestId Ask(AcquireRequest request = {}) {

@@ -99,6 +99,7 @@ Reply LoneClient::ReplyOf(Reply::Kind kind, uint64_t index) const {
   reply.kind = kind;
   reply.session = client_.session();
   reply.index = LogIndex(index);
+  reply.features = kAllFeatures;
   return reply;
 }
 

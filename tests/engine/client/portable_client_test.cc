@@ -45,28 +45,14 @@ TEST(PromiseEndTest, IsTheLeaseUpToPromiseMaxFromTheLastKeepAlive) {
 
 class PortableClientTest : public testing::Test {
  protected:
-  void Open(uint32_t features) {
+  void Open() {
     lone_.AnswerKeepAlives(false);
     lone_.Lead(2);
     lone_.Join();
-    Opened(features);
+    Opened();
     lone_.Ignore();
   }
-  void Opened(uint32_t features) {
-    Reply reply = lone_.ReplyOf(Reply::Kind::kOpened, 1);
-    reply.features = features;
-    lone_.Receive(reply);
-  }
-  void AnswerKeepAlive(uint32_t features) {
-    lone_.Pass(absl::Milliseconds(1));
-    const std::optional<KeepAlive> sent = lone_.Sent<KeepAlive>();
-    ASSERT_TRUE(sent.has_value());
-    Reply reply = lone_.ReplyOf(Reply::Kind::kKept, 2);
-    reply.renewal = sent->renewal;
-    reply.features = features;
-    lone_.Receive(reply);
-    lone_.Pass(LoneClient::Options().retry_min);
-  }
+  void Opened() { lone_.Receive(lone_.ReplyOf(Reply::Kind::kOpened, 1)); }
   RequestId Take() {
     const RequestId request = lone_.Submit(Asking(kFirstAttempt));
     lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kOk, 5);
@@ -77,7 +63,7 @@ class PortableClientTest : public testing::Test {
 };
 
 TEST_F(PortableClientTest, OnlyTheTableSaysThatARecalledLockIsStillHeld) {
-  Open(kAllFeatures);
+  Open();
   const auto refuse = [&](Sequence sequence) {
     Reply held = lone_.ReplyOf(Reply::Kind::kAnswered, 2);
     held.sequence = sequence;
@@ -106,7 +92,7 @@ TEST_F(PortableClientTest, OnlyTheTableSaysThatARecalledLockIsStillHeld) {
 }
 
 TEST_F(PortableClientTest, ARefusalThatTheTableForgetsIsNotFinal) {
-  Open(kAllFeatures);
+  Open();
   const RequestId request = lone_.Submit(Asking(kFirstAttempt));
   Reply busy = lone_.ReplyOf(Reply::Kind::kAnswered, 2);
   busy.sequence = lone_.Sent<Acquire>().value().sequence;
@@ -116,28 +102,8 @@ TEST_F(PortableClientTest, ARefusalThatTheTableForgetsIsNotFinal) {
   EXPECT_EQ(lone_.OutcomeOf(request), Outcome::kUnavailable);
 }
 
-TEST_F(PortableClientTest, WithoutTheFeatureTheGrantIsOrdinary) {
-  Open(kFeatureFairClaims);
-  const RequestId request = lone_.Submit(Asking(kFirstAttempt));
-  const Acquire sent = lone_.Sent<Acquire>().value();
-  EXPECT_EQ(sent.portable, Portable());
-  EXPECT_EQ(sent.promise, absl::ZeroDuration());
-  lone_.Answered(sent.sequence, Outcome::kOk, 5);
-  EXPECT_FALSE(lone_.AnswerTo(request).value().is_portable);
-}
-
-TEST_F(PortableClientTest, WithoutTheFeatureNothingMovesOrIsReleased) {
-  Open(0);
-  const RequestId move = lone_.Submit(Asking(kResume));
-  const RequestId release = lone_.Submit(Releasing(kHolder));
-  AnswerKeepAlive(0);
-  EXPECT_EQ(lone_.OutcomeOf(move), Outcome::kNotHeld);
-  EXPECT_EQ(lone_.OutcomeOf(release), Outcome::kNotHeld);
-  EXPECT_EQ(lone_.CountOf<Acquire>() + lone_.CountOf<Release>(), 0);
-}
-
 TEST_F(PortableClientTest, ALentLockIsFreedOnlyByItsCaller) {
-  Open(0);
+  Open();
   lone_.Submit(AcquireRequest{.key = "a",
                               .ttl = absl::Seconds(1),
 
@@ -153,29 +119,21 @@ TEST_F(PortableClientTest, ALentLockIsFreedOnlyByItsCaller) {
 
 // The grant would outlive the session, and nobody would know of it.
 TEST_F(PortableClientTest, ARefusedAcquireIsWithdrawnInTheNextSession) {
-  Open(kAllFeatures);
+  Open();
   const RequestId request = lone_.Submit(Asking(kFirstAttempt));
   const Acquire sent = lone_.Sent<Acquire>().value();
   lone_.Withdraw(request);
   lone_.SessionGone();
   lone_.Ignore();
-  Opened(kAllFeatures);
+  Opened();
   const Withdraw withdrawal = lone_.Sent<Withdraw>().value_or(Withdraw());
   EXPECT_EQ(withdrawal.former_session, sent.session.number);
   EXPECT_EQ(withdrawal.acquire, sent.sequence);
 }
 
-// Another member has heard of the feature first.
-TEST_F(PortableClientTest, AMoveIsNotRefusedOnOldNewsOfTheFeature) {
-  Open(0);
-  const RequestId move = lone_.Submit(Asking(kResume));
-  AnswerKeepAlive(kAllFeatures);
-  EXPECT_EQ(lone_.OutcomeOf(move), std::nullopt);
-  EXPECT_EQ(lone_.Sent<Acquire>().value_or(Acquire()).portable, kResume);
-}
-
 TEST_F(PortableClientTest, AMoveThatReachesNoLeaderIsUnavailable) {
-  Open(0);
+  Open();
+  lone_.Lead(0);
   const RequestId move = lone_.Submit(Asking(kResume));
   lone_.Pass(LoneClient::Options().request_timeout);
   EXPECT_EQ(lone_.OutcomeOf(move), Outcome::kUnavailable);
@@ -183,7 +141,7 @@ TEST_F(PortableClientTest, AMoveThatReachesNoLeaderIsUnavailable) {
 
 // The table notifies only other sessions of a release.
 TEST_F(PortableClientTest, AReleaseEndsAGrantThatHasMovedHereSinceItWasSent) {
-  Open(kAllFeatures);
+  Open();
   lone_.Submit(Asking(kResume));
   const Sequence move = lone_.Sent<Acquire>().value().sequence;
   const RequestId release = lone_.Submit(Releasing(kHolder));
@@ -196,14 +154,14 @@ TEST_F(PortableClientTest, AReleaseEndsAGrantThatHasMovedHereSinceItWasSent) {
 }
 
 TEST_F(PortableClientTest, AGrantThatExpiresIsNotReportedAsMoved) {
-  Open(kAllFeatures);
+  Open();
   const RequestId request = Take();
   lone_.Pass(absl::Seconds(5));
   EXPECT_EQ(lone_.Told(request).back(), "LOST expired");
 }
 
 TEST_F(PortableClientTest, ARefusedMoveNamesItsCause) {
-  Open(kAllFeatures);
+  Open();
   const RequestId move = lone_.Submit(Asking(kResume));
   lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kNotHeld);
   EXPECT_TRUE(
@@ -211,7 +169,7 @@ TEST_F(PortableClientTest, ARefusedMoveNamesItsCause) {
 }
 
 TEST_F(PortableClientTest, EachLeaseCarriesItsPromise) {
-  Open(kAllFeatures);
+  Open();
   const RequestId request = lone_.Submit(Asking(kFirstAttempt));
   const Acquire sent = lone_.Sent<Acquire>().value();
   EXPECT_EQ(sent.promise, absl::Seconds(5));
@@ -222,7 +180,7 @@ TEST_F(PortableClientTest, EachLeaseCarriesItsPromise) {
 }
 
 TEST_F(PortableClientTest, WithoutItsHolderTheNodeOnlyStopsFollowingIt) {
-  Open(kAllFeatures);
+  Open();
   const RequestId request = Take();
   EXPECT_EQ(lone_.OutcomeOf(lone_.Submit(Releasing(0))), Outcome::kNotHeld);
   EXPECT_FALSE(lone_.Find(request).has_value());
@@ -230,16 +188,16 @@ TEST_F(PortableClientTest, WithoutItsHolderTheNodeOnlyStopsFollowingIt) {
 }
 
 TEST_F(PortableClientTest, AReleaseIsSentAgainInTheNextSession) {
-  Open(kAllFeatures);
+  Open();
   lone_.Submit(Releasing(kHolder));
   lone_.Ignore();
   lone_.SessionGone();
-  Opened(kAllFeatures);
+  Opened();
   EXPECT_EQ(lone_.Sent<Release>().value().holder, kHolder);
 }
 
 TEST_F(PortableClientTest, ALeaverWithdrawsWhatItHasNotHandedOut) {
-  Open(kAllFeatures);
+  Open();
   lone_.Submit(Asking(kFirstAttempt));
   lone_.Do([](Client& client, FastInstant now) {
     client.Leave(now, LossReason::kLeft);
@@ -248,7 +206,7 @@ TEST_F(PortableClientTest, ALeaverWithdrawsWhatItHasNotHandedOut) {
 }
 
 TEST_F(PortableClientTest, ReleasesOfGrantsElsewhereAreBounded) {
-  Open(kAllFeatures);
+  Open();
   Take();
   ReleaseRequest elsewhere = Releasing(kHolder);
   elsewhere.key = "b";
@@ -261,7 +219,7 @@ TEST_F(PortableClientTest, ReleasesOfGrantsElsewhereAreBounded) {
 
 // Nobody else gets a revoked lock before it is released.
 TEST_F(PortableClientTest, AGrantWhoseRenewalIsRefusedIsLostAndReleased) {
-  Open(kFeaturePortableGrants);
+  Open();
   const RequestId request = Take();
   const FencingToken token = lone_.Find(request).value().token;
   const RequestId renewal = lone_.Renew("a", token);

@@ -160,14 +160,12 @@ TEST_F(SessionChangeTest, AMemberThatStaysBeginsASessionWithoutGrants) {
             lone_.now() + LoneClient::Options().retry_min);
 }
 
-TEST_F(SessionChangeTest, TheLeaderAndTheFeaturesEndWithTheirCluster) {
+TEST_F(SessionChangeTest, TheLeaderEndsWithItsCluster) {
   lone_.Open();
-  client().NoteFeatures(kAllFeatures);
   lone_.Do([](Client& client, FastInstant now) {
     client.Dissolve(now, NodeId{0, 9});
   });
   lone_.Join();
-  EXPECT_EQ(client().features(), 0);
   EXPECT_TRUE(lone_.commands().empty());
 }
 

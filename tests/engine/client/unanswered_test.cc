@@ -19,10 +19,9 @@ class UnansweredRequestTest : public testing::Test {
   static constexpr Portable kAttempt = {.holder = 7, .attempt = 1};
   static constexpr Portable kMove = {.holder = 7, .resumes = kToken};
 
-  void Open(uint32_t features = kAllFeatures) {
+  void Open() {
     lone_ = LoneClient(options_);
     lone_.Open();
-    lone_.client().NoteFeatures(features);
   }
   RequestId Ask(Portable portable, absl::Duration wait = absl::ZeroDuration()) {
     return lone_.Submit(AcquireRequest{.key = "a",
@@ -186,44 +185,30 @@ TEST_F(UnansweredRequestTest, ATryIsUnavailableHoweverShortItsTimeout) {
 }
 
 TEST_F(UnansweredRequestTest, ARequestThatWasRefusedIsNeverSent) {
-  Open(/*features=*/0);
-  const RequestId move = Ask(kMove);
-  lone_.Pass(absl::Seconds(1));
+  Open();
   lone_.Lead(0);
+  const RequestId move = Ask(kMove);
   const RequestId revoke = lone_.Submit(RevokeRequest{"a", kToken, "why"});
   lone_.Pass(options_.request_timeout);
-  EXPECT_EQ(lone_.OutcomeOf(move), Outcome::kNotHeld);
+  EXPECT_EQ(lone_.OutcomeOf(move), Outcome::kUnavailable);
   EXPECT_EQ(lone_.OutcomeOf(revoke), Outcome::kUnavailable);
-  lone_.client().NoteFeatures(kAllFeatures);
   lone_.Lead(2);
   EXPECT_EQ(lone_.CountOf<Acquire>() + lone_.CountOf<Revoke>(), 0);
-}
-
-TEST_F(UnansweredRequestTest, ASlowKeepAliveDecidesAMoveThatIsHeldBack) {
-  Open(/*features=*/0);
-  lone_.AnswerKeepAlives(false);
-  const RequestId move = Ask(kMove);
-  lone_.Pass(absl::Seconds(1));
-  lone_.Kept(1, 2);
-  lone_.Pass(absl::Seconds(1));
-  EXPECT_EQ(lone_.OutcomeOf(move), Outcome::kNotHeld);
 }
 
 TEST_F(UnansweredRequestTest, TheNextSessionWithdrawsOnlyASentPortableAttempt) {
   const struct {
     const char* name;
-    uint32_t features;
     Portable portable;
     bool is_sent;
     size_t withdrawals;
-  } cases[] = {{"attempt", kAllFeatures, kAttempt, true, 1},
-               {"unsent", kAllFeatures, kAttempt, false, 0},
-               {"move", kAllFeatures, kMove, true, 0},
-               {"ordinary", kAllFeatures, {}, true, 0},
-               {"old cluster", kFeaturesOfRelease091, kAttempt, true, 0}};
+  } cases[] = {{"attempt", kAttempt, true, 1},
+               {"unsent", kAttempt, false, 0},
+               {"move", kMove, true, 0},
+               {"ordinary", {}, true, 0}};
   for (const auto& each : cases) {
     SCOPED_TRACE(each.name);
-    Open(each.features);
+    Open();
     if (!each.is_sent) lone_.Lead(0);
     Ask(each.portable);
     ReplaceSession();

@@ -1,4 +1,5 @@
-// The rules that kFeatureFairClaims enables, and those of 0.9.0 without it.
+// The rules that kFeatureFairClaims enables, and those of stored logs without
+// it.
 
 #include <cstdint>
 #include <utility>

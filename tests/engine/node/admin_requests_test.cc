@@ -83,9 +83,8 @@ TEST_F(AdminRequestsTest, AKickSaysHowLongTheLocksMayLast) {
 }
 
 TEST_F(AdminRequestsTest, AnOlderLeaderDoesNotFinalizeAnUpgrade) {
-  core_.options.features = kFeaturesOfRelease0100;
   Lead();
-  EXPECT_TRUE(Await({.what = FinalizeUpgradeRequest()})
+  EXPECT_TRUE(Await({.what = FinalizeUpgradeRequest{kNextFeatures}})
                   .text.ends_with("upgrade them first: n1"));
 }
 
@@ -107,8 +106,8 @@ TEST_F(AdminRequestsTest, TheOnlyVoterHasNoSuccessor) {
 }
 
 TEST_F(AdminRequestsTest, ALongRefusalIsCutToTheLimit) {
-  for (int n = 100; n < 150; ++n)
-    Meet({n}, Announced({.features = kFeaturesOfRelease091}));
+  core_.options.features = kNextFeatures;
+  for (int n = 100; n < 150; ++n) Meet({n});
   Lead();
   EXPECT_EQ(Await({.what = FinalizeUpgradeRequest()}).text.size(),
             limits::kReasonBytesMax);

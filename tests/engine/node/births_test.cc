@@ -721,11 +721,7 @@ TEST_F(BirthsTest, ALockIsFreeInTheNextClusterWhenNobodyBelievesInIt) {
 // Two machines are new. The third alone knows that there were holders.
 TEST_F(BirthsTest, OneFounderThatRemembersALossSufficesForAQuarantine) {
   const Names founders = {"n1", "n2", "n3"};
-  // Without features, the first configuration remains the newest (B8).
-  for (const int i : {1, 2, 3}) {
-    StartWithMemory(i, founders,
-                    [](NodeOptions& options) { options.features = 0; });
-  }
+  for (const int i : {1, 2, 3}) StartWithMemory(i, founders);
   ASSERT_TRUE(AwaitSessions({1, 2, 3}, absl::Seconds(10)));
   for (const int i : {1, 2, 3}) cluster_.Kill(i);
   for (const int i : {1, 2, 3}) {

@@ -32,6 +32,16 @@ class LeaderDutiesTest : public PartTest {
   LeaderDuties duties_{core_.now.slow};
 };
 
+// The leader runs the next release.
+class UpgradeDutiesTest : public LeaderDutiesTest {
+ protected:
+  UpgradeDutiesTest() {
+    core_.options.features = core_.profile.features = kNextFeatures;
+  }
+
+  const Profile newer_ = Announced({.features = kNextFeatures});
+};
+
 TEST_F(LeaderDutiesTest, ExpiresASessionWhenItIsDue) {
   Lead();
   OpenSessionOf(kOther, absl::Seconds(5));
@@ -122,38 +132,31 @@ TEST_F(LeaderDutiesTest, OnlyAFounderWithMetadataLiftsTheValidityLimit) {
   EXPECT_EQ(Review().validity_max, limits::ValidityMax());
 }
 
-TEST_F(LeaderDutiesTest, ANewClusterEnablesWhatAllCopiesOfItsLogCanRead) {
-  Meet({2});
+TEST_F(UpgradeDutiesTest, ANewClusterEnablesWhatAllCopiesOfItsLogCanRead) {
+  Meet({2}, newer_);
   Lead({2, 3}, {.is_new = true});
-  EXPECT_EQ(Review().features, 0) << "one voter's release is unknown";
+  EXPECT_EQ(Review().features, kBaseFeatures)
+      << "one voter's release is unknown";
   EXPECT_EQ(FindUpgradeStatus(core_, true).state,
             UpgradeStatus::State::kUnknown);
-  Meet({3});
-  Meet({4}, Announced({.features = kFeaturesOfRelease091}));
-  EXPECT_EQ(Review().features, kFeaturesOfRelease091);
+  Meet({3}, newer_);
+  EXPECT_EQ(Review().features, kNextFeatures);
 }
 
 // Otherwise it would finalize its first upgrade without the waiting period.
-TEST_F(LeaderDutiesTest, AClusterWithoutCommonFeaturesDoesNotRemainNew) {
-  Meet({2});
-  Meet({3}, Profile{.is_announced = true});
+TEST_F(UpgradeDutiesTest, AClusterWithAnOlderLearnerDoesNotRemainNew) {
+  Meet({2, 3}, newer_);
+  Meet({4});
   Lead({2, 3}, {.is_new = true});
   const Configuration reviewed = Review();
-  EXPECT_EQ(reviewed.features, 0);
+  EXPECT_EQ(reviewed.features, kAllFeatures);
   EXPECT_FALSE(reviewed.is_new);
 }
 
-TEST_F(LeaderDutiesTest, ASuccessorDoesNotWaitForItsLearners) {
-  core_.identity.quarantine = absl::Minutes(1);
-  Meet({2}, Announced({.features = kFeaturesOfRelease091}));
-  Lead();
-  EXPECT_EQ(Review().features, kAllFeatures);
-}
-
-TEST_F(LeaderDutiesTest, AnUpgradeWaitsForOlderMembersAndSilentVoters) {
-  const Profile older = Announced({.features = kFeaturesOfRelease0100});
+TEST_F(UpgradeDutiesTest, AnUpgradeWaitsForOlderMembersAndSilentVoters) {
+  const Profile older = Announced();
   core_.options.finalize_after = absl::Seconds(1);
-  Meet({2, 3});
+  Meet({2, 3}, newer_);
   Lead({2, 3}, {.features = older.features});
   EXPECT_TRUE(Review().finalize_at != ClusterTime());
   Meet({4}, older);
@@ -164,13 +167,12 @@ TEST_F(LeaderDutiesTest, AnUpgradeWaitsForOlderMembersAndSilentVoters) {
   Replicate(absl::Seconds(2));
   EXPECT_EQ(Review().features, older.features);
   answering_ = {2, 3};
-  EXPECT_EQ(Review().features, kAllFeatures);
+  EXPECT_EQ(Review().features, kNextFeatures);
   EXPECT_TRUE(core_.consensus.configuration().finalize_at == ClusterTime());
 }
 
-TEST_F(LeaderDutiesTest, TheUpgradeStatusOfALargeClusterListsVotersFirst) {
-  for (int n = 10; n <= 60; ++n)
-    Meet({n}, Announced({.features = kFeaturesOfRelease0100}));
+TEST_F(UpgradeDutiesTest, TheUpgradeStatusOfALargeClusterListsVotersFirst) {
+  for (int n = 10; n <= 60; ++n) Meet({n});
   HearOf(Fact(10, MemberState::kLeft));
   Lead({12, 60});
   const UpgradeStatus status = FindUpgradeStatus(core_, false);
@@ -227,37 +229,37 @@ TEST_F(LeaderDutiesTest, AFounderImposesNoValidityLimitLater) {
   EXPECT_EQ(Review().validity_max, absl::ZeroDuration());
 }
 
-TEST_F(LeaderDutiesTest, AMissingFounderDoesNotDelayTheFeatures) {
-  Meet({2});
+TEST_F(UpgradeDutiesTest, AMissingFounderDoesNotDelayTheFeatures) {
+  Meet({2}, newer_);
   Lead({2, 3}, {.is_new = true});
   answering_ = {2};
   core_.consensus.MoveVoters(
       now(), {{kSelf, At(1)}, {kOther, At(2)}, {Id(3), Address()}});
-  EXPECT_EQ(Review().features, kAllFeatures);
+  EXPECT_EQ(Review().features, kNextFeatures);
 }
 
-TEST_F(LeaderDutiesTest, AHoldThatIsCommittedAtTheLastMomentCancelsAnUpgrade) {
+TEST_F(UpgradeDutiesTest, AHoldThatIsCommittedAtTheLastMomentCancelsAnUpgrade) {
   core_.options.finalize_after = absl::Seconds(1);
-  Lead({}, {.features = kFeaturesOfRelease0100});
+  Lead({}, {.features = kAllFeatures});
   Review();
   Replicate(absl::Seconds(2));
   ProposeUpgradeHold();
   Save();
   duties_.ReviewVoters(core_);
   EXPECT_TRUE(Review().finalize_at == ClusterTime());
-  EXPECT_EQ(Review().features, kFeaturesOfRelease0100);
+  EXPECT_EQ(Review().features, kAllFeatures);
 }
 
-TEST_F(LeaderDutiesTest, ALeaderWithoutNewFeaturesCancelsTheWaitingPeriod) {
-  Lead({}, {.features = kFeaturesOfRelease0100});
+TEST_F(UpgradeDutiesTest, ALeaderWithoutNewFeaturesCancelsTheWaitingPeriod) {
+  Lead({}, {.features = kAllFeatures});
   ASSERT_TRUE(Review().finalize_at != ClusterTime());
-  core_.options.features = kFeaturesOfRelease0100;
+  core_.options.features = kAllFeatures;
   EXPECT_TRUE(Review().finalize_at == ClusterTime());
 }
 
 // That leader may have run an older release.
-TEST_F(LeaderDutiesTest, AWaitingPeriodThatTheLastLeaderDidNotConfirmEnds) {
-  Follow({1, 2, 3}, {.features = kFeaturesOfRelease0100,
+TEST_F(UpgradeDutiesTest, AWaitingPeriodThatTheLastLeaderDidNotConfirmEnds) {
+  Follow({1, 2, 3}, {.features = kAllFeatures,
                      .finalize_at = ClusterTime() + absl::Hours(1)});
   core_.consensus.SetOpening(
       EncodeCommands({BeginTerm{.token_base = FencingToken(1)}}));
@@ -269,16 +271,16 @@ TEST_F(LeaderDutiesTest, AWaitingPeriodThatTheLastLeaderDidNotConfirmEnds) {
   EXPECT_TRUE(Review().finalize_at == ClusterTime());
 }
 
-TEST_F(LeaderDutiesTest, TheUpgradeStatusSaysWhatTheUpgradeWaitsFor) {
+TEST_F(UpgradeDutiesTest, TheUpgradeStatusSaysWhatTheUpgradeWaitsFor) {
   using enum UpgradeStatus::State;
   const auto status = [this] { return FindUpgradeStatus(core_, true); };
-  Lead({}, {.features = kFeaturesOfRelease0100});
+  Lead({}, {.features = kAllFeatures});
   EXPECT_EQ(status().state, kPending);
   EXPECT_EQ(status().finalizes_in, core_.options.finalize_after);
   ProposeUpgradeHold();
   Commit();
   EXPECT_EQ(status().state, kHeld);
-  Meet({2}, Announced({.features = kFeaturesOfRelease0100}));
+  Meet({2});
   EXPECT_EQ(status().state, kMixed);
   EXPECT_TRUE(status().is_held);
 }

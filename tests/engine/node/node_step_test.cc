@@ -137,12 +137,6 @@ TEST_F(NodeStepTest, AnnouncesARenewedSessionAtOnce) {
   EXPECT_TRUE(Last<AnnounceSession>().belief_end > first);
 }
 
-TEST_F(NodeStepTest, AnnouncesFeaturesWhenTheyAreCommitted) {
-  StartAsFollower(Disk({1, 2, 3}, /*features=*/0));
-  Hear(2, Committed({EntryOf({1, 2, 3}, {.features = kAllFeatures})}));
-  EXPECT_EQ(Last<AnnounceSession>().features, kAllFeatures);
-}
-
 TEST_F(NodeStepTest, LearnsOfItsKickFromTheLogOrFromASnapshot) {
   const Configuration kick = {.voters = Voters({2, 3}), .kicked = {kSelf}};
   StartAsFollower();

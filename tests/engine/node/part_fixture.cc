@@ -31,7 +31,6 @@ std::vector<Voter> PartTest::Voters(const Numbers& members) {
 
 Profile PartTest::Announced(Profile profile) {
   profile.is_announced = profile.relays = true;
-  if (profile.features == 0) profile.features = kAllFeatures;
   return profile;
 }
 
@@ -76,6 +75,8 @@ void PartTest::Lead(const Numbers& others, Configuration configuration) {
   configuration.voters = Voters(others);
   configuration.voters.push_back({kSelf, At(1)});
   configuration.session_ttl_max = absl::Seconds(10);
+  if (has_features_ && !configuration.is_new)
+    configuration.features |= kBaseFeatures;
   core_.consensus.SetOpening(
       EncodeCommands({BeginTerm{.token_base = FencingToken(1),
                                 .quarantine = core_.identity.quarantine}}));
@@ -113,7 +114,8 @@ void PartTest::OpenOwnSession(FencingToken last_token) {
   client.NoteLeader(core_.now.fast, kOther);
   client.Receive(core_.now.fast, Reply{.kind = Reply::Kind::kOpened,
                                        .session = client.session(),
-                                       .token = last_token});
+                                       .token = last_token,
+                                       .features = kAllFeatures});
   client.Take();
 }
 

@@ -90,7 +90,8 @@ class PartTest : public testing::Test, private Observer {
   }
 
   NodeCore core_;
-  Numbers answering_;  // Lead() sets it
+  Numbers answering_;         // Lead() sets it
+  bool has_features_ = true;  // Lead() begins with kBaseFeatures
 
  private:
   std::string TakeReceivers(bool (*is_of_kind)(const Message&));

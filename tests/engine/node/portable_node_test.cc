@@ -110,20 +110,6 @@ TEST_F(PortableNodeTest, TheFirstGrantsOfThreeFoundersArePortable) {
   }
 }
 
-TEST_F(PortableNodeTest, AMemberWithTheLogUsesTheFeatureOnceItIsCommitted) {
-  cluster_.Start(1, {}, [](NodeOptions& options) {
-    options.features = 0;
-    options.is_own_seed = true;
-  });
-  for (const int node : {2, 3}) Start(node, {1});
-  ASSERT_TRUE(cluster_.RunUntil([&] { return AllVote(cluster_, {1, 2, 3}); }));
-  Leave(1);
-  cluster_.Submit(2, FinalizeUpgradeRequest());
-  ASSERT_TRUE(cluster_.RunUntil(
-      [&] { return cluster_.node(2).consensus().committed_features() != 0; }));
-  EXPECT_TRUE(Take(2).is_portable);
-}
-
 TEST_F(PortableNodeTest, AGrantOutlivesItsMemberAndMovesToAnother) {
   ASSERT_NO_FATAL_FAILURE(StartThree());
   const FencingToken token = Take(2).token;

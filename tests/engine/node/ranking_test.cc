@@ -28,10 +28,10 @@ void Durable(NodeOptions& options) {
 void Declining(NodeOptions& options) { options.vote = VotePolicy::kNever; }
 // UpgradeTest covers the waiting period.
 void WithFeature(NodeOptions& options) {
-  options.features = kAllFeatures;
+  options.features = kNextFeatures;
   options.finalize_after = absl::Milliseconds(1);
 }
-void WithoutFeature(NodeOptions& options) { options.features = 0; }
+void WithoutFeature(NodeOptions& options) { options.features = kAllFeatures; }
 
 class RankingTest : public testing::Test {
  protected:
@@ -279,34 +279,14 @@ TEST_F(RankingTest, AFeatureWaitsForEveryCopyOfTheLog) {
   const TransferLeaderRequest transfer = {.to = cluster_.node(heir).id()};
   ASSERT_EQ(cluster_.Ask(1, transfer).outcome, Outcome::kOk);
   cluster_.Run(absl::Seconds(2));
-  EXPECT_EQ(leader().consensus().configuration().features, 0);
+  EXPECT_EQ(leader().consensus().configuration().features, kAllFeatures);
 
   Leave(1);
   ASSERT_EQ(SettledVoters(), (Numbers{2, 3, 4}));
   for (const int node : {2, 3, 4}) {
     EXPECT_EQ(cluster_.node(node).consensus().configuration().features,
-              kAllFeatures);
+              kNextFeatures);
   }
-}
-
-// An old replica would count other bytes, and so reach the limit later.
-TEST_F(RankingTest, ClientsAreRecordedOnlyOnceTheFeatureIsEnabled) {
-  const auto recorded = [this](const std::string& key) {
-    const AcquireRequest acquire = {
-        .key = key, .ttl = absl::Minutes(1), .client = SharedBytes("ann")};
-    EXPECT_EQ(cluster_.Ask(2, acquire).outcome, Outcome::kOk);
-    return cluster_.Ask(2, GetRequest{.key = key}).locks.at(0).client;
-  };
-  Start({1}, WithoutFeature);
-  Start({2, 3, 4}, WithFeature);
-  ASSERT_EQ(SettledVoters().size(), 3);
-  const TransferLeaderRequest transfer = {
-      .to = cluster_.node(*Voters().rbegin()).id()};
-  ASSERT_EQ(cluster_.Ask(1, transfer).outcome, Outcome::kOk);
-  EXPECT_EQ(recorded("before"), "");
-  Leave(1);
-  ASSERT_EQ(SettledVoters(), (Numbers{2, 3, 4}));
-  EXPECT_EQ(recorded("after"), "ann");
 }
 
 TEST_F(RankingTest, TheFirstGrantOfAClusterHasItsClient) {
@@ -359,8 +339,8 @@ TEST_F(RankingTest, ALogWithAnUnknownFeatureIsNotOpened) {
   Start({1}, WithFeature);
   ASSERT_EQ(SettledVoters(), (Numbers{1}));
   const absl::Status status =
-      Node::Create({.address = TestCluster::AddressOf(1), .features = 0},
-                   cluster_.NowAt(), cluster_.DiskOf(1))
+      Node::Create({.address = TestCluster::AddressOf(1)}, cluster_.NowAt(),
+                   cluster_.DiskOf(1))
           .status();
   EXPECT_NE(status.message().find("feature"), std::string::npos) << status;
 }

@@ -111,6 +111,7 @@ TEST_F(ReplicaTest, ADamagedSnapshotMakesRoomForTheNextOne) {
 }
 
 TEST_F(ReplicaTest, TheTableAtTheEndOfTheLogHasUncommittedEntries) {
+  has_features_ = false;
   Lead({2, 3});
   core_.consensus.EnableFeatures(now(), kAllFeatures);
   OpenSessionOf(kOther, absl::Seconds(5));

@@ -158,31 +158,22 @@ TEST_F(RequestRouterTest, InALargeClusterScoutsLookForTheLeaderForSeconds) {
   EXPECT_EQ(TakeSent<Forward>().size(), 3);
 }
 
-// R13 of engine/membership/README.md.
-TEST_F(RequestRouterTest, TheLogGetsNothingThatAnOlderReleaseWouldMisread) {
+TEST_F(RequestRouterTest, TheLeaderSetsTheFieldsThatItDecides) {
   Lead();
-  Acquire acquire = {.key = "k",
-                     .is_fair = true,
-                     .client = SharedBytes(std::string("c")),
-                     .keeps_place = true};
-  for (const LockCommand& command : std::vector<LockCommand>{
-           acquire, Release{.needs_custody = true, .attempt = 1},
-           SetValue{.number = 1}, Withdraw{.former_session = 1},
-           Revoke{.ends_within = absl::Seconds(1)}, RestoreValues(),
-           OpenSession{.ends_quarantine = true}}) {
-    router_.Propose(command);
-  }
-  EXPECT_EQ(FlushEntry(), EncodeCommands({Acquire{.key = "k"}, Release(),
-                                          SetValue(), Withdraw(), Revoke()}));
-  core_.consensus.EnableFeatures(now(), kFeaturesOfRelease0100);
-  router_.Propose(RestoreValues{.source = 1, .needs_quarantine = true});
-  router_.Propose(RestoreValues{.source = 2});
-  router_.Propose(SetValue{.number = 1, .is_per_holder = true});
-  router_.Propose(Acquire{.key = "k", .portable = {.former_holder = 1}});
-  EXPECT_EQ(FlushEntry(),
-            EncodeCommands({RestoreValues(), RestoreValues{.source = 2},
-                            SetValue{.number = 1},
-                            Acquire{.key = "k", .is_fair = true}}));
+  router_.Propose(Acquire{.key = "k", .keeps_place = true});
+  router_.Propose(Acquire{.key = "k", .portable = {.attempt = 1}});
+  router_.Propose(SetValue{.is_per_holder = true});
+  router_.Propose(SetValue{.number = 1});
+  router_.Propose(Revoke());
+  EXPECT_EQ(
+      FlushEntry(),
+      EncodeCommands({Acquire{.key = "k", .is_fair = true},
+                      Acquire{.key = "k",
+                              .is_fair = true,
+                              .portable = {.attempt = 1},
+                              .keeps_place = true},
+                      SetValue(), SetValue{.number = 1, .is_per_holder = true},
+                      Revoke{.ends_within = absl::Seconds(10)}}));
 }
 
 TEST_F(RequestRouterTest, AKickedMemberMayOnlyGiveThingsBack) {
@@ -272,17 +263,6 @@ TEST_F(RequestRouterTest, OnlyAStoredLogRaisesTheTokensWithEachSession) {
   open.token_floor =
       FencingToken(core_.WallClock(core_.now.fast) + core_.token_lead);
   EXPECT_EQ(FlushEntry(), EncodeCommands({open}));
-}
-
-TEST_F(RequestRouterTest, ASharedRenewalNeedsItsFeature) {
-  Lead();
-  Renew renew;
-  renew.shared.Make().number = 1;
-  router_.Propose(renew);
-  EXPECT_EQ(FlushEntry(), EncodeCommands({Renew()}));
-  core_.consensus.EnableFeatures(now(), kAllFeatures);
-  router_.Propose(renew);
-  EXPECT_EQ(FlushEntry(), EncodeCommands({renew}));
 }
 
 TEST_F(RequestRouterTest, IntroducesOnlyAFailedMemberBeforeItsKick) {

@@ -130,7 +130,8 @@ class ScriptedNodeTest : public PartTest {
   }
   void GrantSession() {
     Hear(2, Replies{.replies = {{.kind = Reply::Kind::kOpened,
-                                 .session = node_->client().session()}}});
+                                 .session = node_->client().session(),
+                                 .features = kAllFeatures}}});
   }
   void Submit(const Request& request) {
     Deliver(RequestSubmitted{RequestId(++requests_), request});

@@ -171,8 +171,7 @@ TEST_F(SuccessorTest, MembersDoNotKeepEachOthersLeadAlive) {
   EXPECT_EQ(cluster_.node(3).memory().token_lead, 0u);
 }
 
-TEST_F(SuccessorTest, TokensCanBeRaisedUnderTheRulesOfAnOldRelease) {
-  edits_[1] = [](NodeOptions& options) { options.features = 0; };
+TEST_F(SuccessorTest, TokensCanBeRaisedAtAnyMemberUpToALimit) {
   StartMembers(2);
   last_ = FencingToken(Take(1, "k").token.number() + kHourOfTokens);
   EXPECT_EQ(cluster_.Ask(2, RaiseTokensRequest{last_}).outcome, Outcome::kOk);
@@ -350,16 +349,6 @@ TEST_F(SuccessorTest, ACronRecordMovesToTheTimeOfTheRestore) {
   EXPECT_EQ(absl::ToUnixNanos(tick) % 1'000'000, 123456) << "the schedule";
   EXPECT_EQ(ValueOf(1, "other"), record);
   EXPECT_EQ(ValueOf(1, "cron/text"), "no time");
-}
-
-TEST_F(SuccessorTest, WideStepsDoNotPutTheMetadataFarAheadOfTheClock) {
-  edits_[1] = [](NodeOptions& options) { options.features = 0; };
-  StartEmpty(1);
-  Take(1, "k", absl::Minutes(1));
-  cluster_.Run(absl::Seconds(1));
-  EXPECT_LT(
-      cluster_.node(1).memory().tokens_seen.number(),
-      static_cast<uint64_t>(absl::ToUnixNanos(WallTime() + absl::Seconds(1))));
 }
 
 TEST_F(SuccessorTest, AFounderRefusesToRecoverAClusterThatIsJustStarting) {

@@ -21,18 +21,16 @@ class UpgradeTest : public DurableClusterTest {
   void Choose(int node, uint32_t features) {
     edits_[node] = [features](NodeOptions& options) {
       options.features = features;
-      options.finalize_after =
-          features == kAllFeatures ? kSoak : absl::ZeroDuration();
+      options.finalize_after = kSoak;
     };
   }
-  void Install(int node, uint32_t features = kAllFeatures) {
+  void Install(int node, uint32_t features = kNextFeatures) {
     Choose(node, features);
     Restart(node);
     cluster_.Run(absl::Seconds(3));
   }
   void StartOld(int members) {
-    for (int node = 1; node <= members; ++node)
-      Choose(node, kFeaturesOfRelease0100);
+    for (int node = 1; node <= members; ++node) Choose(node, kAllFeatures);
     StartMembers(members);
   }
   void UpgradeAll(int members) {
@@ -55,8 +53,7 @@ TEST_F(UpgradeTest, TheWaitingPeriodOutlastsRestartsOfTheLeader) {
   cluster_.Run(kSoak / 2);
   for (int i = 0; i < 3; ++i) Install(cluster_.Leader());
   EXPECT_EQ(StateAfter(kSoak / 4), kPending);
-  EXPECT_THAT(cluster_.node(2).FindUpgrade().pending,
-              ElementsAre("salvage", "shared-grants", "shared-leases"));
+  EXPECT_THAT(cluster_.node(2).FindUpgrade().pending, ElementsAre("spare"));
   EXPECT_EQ(StateAfter(kSoak / 4), kFinal);
 }
 
@@ -65,7 +62,7 @@ TEST_F(UpgradeTest, ARollbackStartsTheWaitingPeriodAgain) {
     cluster_ = TestCluster();
     StartOld(members);
     UpgradeAll(members);
-    Install(members, kFeaturesOfRelease0100);
+    Install(members, kAllFeatures);
     cluster_.Run(2 * kSoak);
     Install(members);
     EXPECT_EQ(StateAfter(kSoak * 0.9), kPending) << members;
@@ -112,7 +109,7 @@ TEST_F(UpgradeTest, ARequestFinalizesAHeldUpgradeAndCanBeRepeated) {
     EXPECT_EQ(cluster_.Ask(node, FinalizeUpgradeRequest()).outcome,
               Outcome::kOk);
     EXPECT_EQ(cluster_.node(cluster_.Leader()).consensus().committed_features(),
-              kAllFeatures);
+              kNextFeatures);
   }
 }
 

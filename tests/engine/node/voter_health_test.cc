@@ -72,10 +72,11 @@ TEST_F(VoterHealthTest, TheLastVoteDoesNotGoToAVoterThatHasFailed) {
 }
 
 TEST_F(VoterHealthTest, OnlyMembersThatCouldVoteReceiveTheLog) {
-  Lead({}, {.kicked = {Id(2)}, .features = kAllFeatures});
-  Meet({2, 3});
+  Lead({}, {.kicked = {Id(2)}, .features = kNextFeatures});
+  core_.profile.features = kNextFeatures;
+  Meet({2, 3}, Announced({.features = kNextFeatures}));
   HearOf(Fact(4));
-  Meet({5}, Announced({.features = kFeaturesOfRelease0100}));
+  Meet({5});
   const Address loopback = Address::V4(127, 0, 0, 1, 7000);
   HearOf({Id(6), loopback});
   core_.membership.NoteSpeaker(now(), Id(6), {loopback, loopback, true});

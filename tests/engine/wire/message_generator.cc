@@ -29,7 +29,7 @@ Envelope MessageGenerator::DrawEnvelope(size_t kind) {
 
 Profile MessageGenerator::DrawProfile() {
   const auto flags = static_cast<uint8_t>(DrawBits());
-  Profile profile = ToProfile(flags, static_cast<uint32_t>(DrawBits()));
+  Profile profile = ToProfile(flags, DrawFeatures());
   profile.zone = DrawBytes(0, limits::kZoneBytesMax);
   profile.has_disk_problem = DrawBool();
   profile.release = static_cast<uint32_t>(DrawBits());
@@ -171,7 +171,7 @@ Configuration MessageGenerator::DrawConfiguration() {
       .outgoing = DrawVoters(),
       .kicked = DrawList(4, [this] { return DrawNode(); }),
       .session_ttl_max = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
-      .features = static_cast<uint32_t>(DrawBits()),
+      .features = DrawFeatures(),
       .is_new = DrawBool(),
       .finalize_at = ClusterTime(DrawOrdinal())};
 }
@@ -654,7 +654,7 @@ Reply MessageGenerator::DrawReply() {
           .is_cached = DrawBool(),
           .part = static_cast<uint8_t>(DrawNumber()),
           .values = DrawList(2, [this] { return DrawValue(); }),
-          .features = static_cast<uint32_t>(DrawNumber()),
+          .features = DrawFeatures(),
           .shared = DrawSharedReport()};
 }
 

@@ -40,6 +40,7 @@ class MessageGenerator {
     return random_.Between(low, high);
   }
   virtual uint64_t DrawBits() { return random_.Next(); }
+  virtual uint32_t DrawFeatures() { return static_cast<uint32_t>(DrawBits()); }
   uint64_t Below(uint64_t bound) { return Between(0, bound - 1); }
   template <typename Draw>
   auto DrawList(size_t count_max, Draw draw) {

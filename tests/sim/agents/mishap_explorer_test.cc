@@ -27,9 +27,5 @@ TEST(MishapExplorerTest, JobsKeepTheContract) {
   ExpectNoViolation({.role = HolderRole::kJob});
 }
 
-TEST(MishapExplorerTest, LocksThatCannotMoveKeepTheContract) {
-  ExpectNoViolation({.features = 0});
-}
-
 }  // namespace
 }  // namespace cachalot::sim

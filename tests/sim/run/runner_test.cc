@@ -241,42 +241,7 @@ TEST(SeedsTest, ClientsOfAgentsMoveTheirGrants) {
   EXPECT_GT(all.refusals, 5u);
 }
 
-// Otherwise a rollback would leave a client without an agent for its releases.
-TEST(SeedsTest, AgentsOfTheFormerReleaseServeClients) {
-  ChoiceSource choices(1);
-  Plan plan = Plan::ForCalmTrial(&choices);
-  plan.trial = {};
-  plan.quiet = absl::Seconds(5);
-  plan.users.applications = {{.agents = {HostId(1)}}};
-  for (HostOptions& host : plan.hosts) {
-    host.is_old = true;
-    host.old_features = kFeaturesOfRelease0100;
-  }
-  const RunResult result = RunPlan(plan, &choices);
-  EXPECT_FALSE(result.failed()) << result.violation->sentence;
-  EXPECT_GT(result.portable.beliefs, 0u);
-}
-
 // The judge sees what clients outside the nodes believe.
-// Members of 0.9.0 send no profile, so three agents that do take all votes.
-TEST(SeedsTest, ThreeAgentsWithProfilesNeedNoVoterWithoutOne) {
-  Plan plan;
-  plan.hosts.resize(5);
-  for (HostOptions& host : plan.hosts) {
-    host.keeps_memory = host.node.is_agent = host.is_old = true;
-    host.old_features = kFeaturesOfRelease091;
-    host.node.seeds = {HostAddress(HostId(1))};
-  }
-  plan.hosts[0].node.bootstrap = true;
-  plan.hosts[0].node.seeds.clear();
-  plan.hosts[3].old_features = plan.hosts[4].old_features = 0;
-  plan.workload.clients_per_host = 0;
-  ChoiceSource choices(1);
-  const RunResult result = RunPlan(plan, &choices);
-  EXPECT_FALSE(result.failed()) << result.violation->sentence;
-  EXPECT_EQ(result.excuse, "");
-}
-
 TEST(SeedsTest, ClientsOfAgentsWithClocksTooSlowAreCaught) {
   bool is_caught = false;
   for (uint64_t seed = 1; seed <= 80 && !is_caught; ++seed) {
