@@ -212,7 +212,7 @@ std::optional<JobConflict> ParseConflict(absl::string_view line) {
   return conflict;
 }
 
-// A runner of 0.10.0 replaces the last run, and leaves the history as it is.
+// In a status that 0.10.0 has stored, the last run may be ahead of the history.
 void AddLastRun(JobRun last, std::vector<JobRun>& history) {
   if (!history.empty() &&
       absl::ToUnixMillis(history[0].start) == absl::ToUnixMillis(last.start)) {

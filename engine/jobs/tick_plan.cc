@@ -12,8 +12,7 @@ constexpr size_t kErasMax = 16;
 constexpr int kSharedTickStepsMax = 256;
 
 // A record is a time in RFC 3339. Ticks are whole milliseconds, so the six
-// digits below carry the fingerprint of the schedule. To 0.9.0 such a record
-// still means the same tick.
+// digits below carry the fingerprint of the schedule.
 absl::Duration FingerprintIn(absl::Time record) {
   return (record - absl::UnixEpoch()) % absl::Milliseconds(1);
 }

@@ -16,7 +16,7 @@ namespace cachalot {
 // decode are those that EncodeMemory() writes.
 
 // The latest format. It adds Memory::token_lead, and a memory without one is
-// written in format 4, which releases 0.9.0 and 0.9.1 read. The earlier ones
+// written in format 4. The earlier ones
 // are read, too: format 3 has one birth in place of the past; format 2 has
 // neither, nor given_up_id or tokens_told_to; format 1 also has neither votes
 // nor session_ttl_max.

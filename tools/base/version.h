@@ -7,7 +7,7 @@
 
 namespace cachalot::tools {
 
-// What `PROGRAM --version` prints: "cachalot 0.9.0 (wire version 1)".
+// What `PROGRAM --version` prints: "cachalot 0.13.0 (wire version 1)".
 std::string VersionLine(absl::string_view program);
 
 }  // namespace cachalot::tools

@@ -172,8 +172,8 @@ TEST_F(RunTicksTest, AChangeOfScheduleRepeatsNoTickOfAClockThatIsAhead) {
   EXPECT_THAT(RunAt({"09:59", "10:00", "11:00"}), ElementsAre(11));
 }
 
-// 0.9.0 writes the tick alone, and reads any time in RFC 3339.
-TEST_F(RunTicksTest, RecordsAreCompatibleWithTheRelease) {
+// 0.9.0 has stored the tick alone.
+TEST_F(RunTicksTest, ARecordWithoutAFingerprintIsContinued) {
   value_ = "2026-12-25T08:00:00+00:00";
   EXPECT_THAT(RunAt({"09:30"}), ElementsAre(9));
   EXPECT_THAT(value_, testing::StartsWith("2026-12-25T09:00:00.000"));
