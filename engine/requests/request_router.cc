@@ -113,8 +113,8 @@ absl::Duration LongestBelief(const LockCommand& command) {
 }
 
 // Whether a member that has a session may promise a portable grant for longer
-// than the last renewal of that grant allows. A stored log may have its
-// session.
+// than the last renewal of that grant allows: one that lacks kBaseFeatures may
+// have opened its session under an earlier leader.
 bool HasUnboundedPromises(const NodeCore& core) {
   return core.table().AnyOpenSession([&core](const SessionId& session) {
     if (session.node == core.id()) return false;

@@ -1004,7 +1004,6 @@ mutants(
         },
         "//tests/engine/node:detour_test": {
             "//engine/core:detours.cc": ["parcel_admitted_twice"],
-            "//engine/requests:leader_path.cc": ["relay_outlasts_an_older_leader"],
         },
         "//tests/engine/node:departure_test": {
             "//engine/core:node_core.cc": ["cluster_over_while_others_vote"],

@@ -132,7 +132,7 @@ TEST_F(OldLogLeaderTest, NothingIsProposedBeforeTheBaseFeatures) {
   has_features_ = false;
   Lead({}, {.features = kFourFeatures});
   const LogIndex last = core_.consensus.last_index();
-  RequestRouter router;
+  RequestRouter router(now());
   router.Propose(Acquire{.key = "k"});
   router.FlushRequests(core_);
   ASSERT_EQ(core_.consensus.last_index(), last);
