@@ -62,7 +62,7 @@ enum class LocalOperation : uint8_t {
   // AgentReply::leases. The locks are those that were acquired or renewed with
   // this `secret`, or without one on this connection.
   kAwaitNotices,
-  kFinalizeUpgrade,  // needs an agent whose status names its release
+  kFinalizeUpgrade,
   // A portable kRenew of an anchor with LocalRequest::shared. Needs
   // Greeting::scopes. AgentReply::leases has the locks that are missing, as
   // notices, and `belief` holds for all others. If that is zero, only the
@@ -71,7 +71,7 @@ enum class LocalOperation : uint8_t {
   // EngineDriver::Dissolve(), with `member` and `is_forced`. Needs an agent
   // whose status counts other clusters.
   kDissolve,
-  // EngineDriver::Init(). Needs an agent whose status has an awaited order.
+  // EngineDriver::Init().
   kInit,
 };
 

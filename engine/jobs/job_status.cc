@@ -168,7 +168,7 @@ std::optional<JobDrop> ParseDrop(absl::string_view line) {
   return drop;
 }
 
-// "TOKEN COMMAND". An older runner keeps the line of its predecessor, so the
+// "TOKEN COMMAND". A stored status may have the line of a predecessor, so the
 // line counts only with the token of the status.
 uint64_t ParseCommandHash(absl::string_view line, FencingToken token) {
   uint64_t command = 0;

@@ -58,8 +58,7 @@ bool IsLossAssumed(const Memory& memory) {
 }
 
 // A blank founder must not forget with a restart that a peer has reported a
-// cluster. It is stored as a past one without votes or flags, which older
-// releases keep and do not act on.
+// cluster. It is stored as a past one without votes or flags.
 void RememberReport(NodeCore& core, Metadata& metadata, ClusterId reported) {
   Memory& memory = metadata.mutable_memory();
   if (reported.IsNone() || !memory.cluster.IsNone() ||

@@ -363,8 +363,7 @@ struct LeaveIntent {
   uint64_t asked_at = 0;
   // Membership::HashOfPresent() of the sender.
   uint64_t present = 0;
-  // The sender stays after all. `present` is zero, so that a leader of an older
-  // release does not conclude that everybody leaves.
+  // The sender stays after all. `present` is zero.
   bool is_retracted = false;
   // The sender stays if it gets no permission in time.
   bool may_be_retracted = false;
