@@ -18,7 +18,7 @@ TEST_P(ForgedPeersTest, TheNodeKeepsItsContract) {
   for (int run = 0; run < 100; ++run) {
     std::string tape(random.Between(500, 8000), '\0');
     for (char& byte : tape) byte = static_cast<char>(random.Next());
-    EXPECT_NO_THROW(FuzzTheSeam(tape)) << "run " << run;
+    FuzzTheSeam(tape);
   }
 }
 
