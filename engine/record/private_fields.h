@@ -15,7 +15,7 @@ namespace cachalot {
   inline constexpr size_t kPrivateFields<Class> = (count)
 CACHALOT_PRIVATE_FIELDS(AdminRequests, 2);
 CACHALOT_PRIVATE_FIELDS(Admission, 5);
-CACHALOT_PRIVATE_FIELDS(AgentCore, 10);
+CACHALOT_PRIVATE_FIELDS(AgentCore, 9);
 CACHALOT_PRIVATE_FIELDS(AgentOutbox, 3);
 CACHALOT_PRIVATE_FIELDS(AnswerLimit, 4);
 CACHALOT_PRIVATE_FIELDS(Birth, 15);

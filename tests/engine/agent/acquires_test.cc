@@ -157,15 +157,17 @@ TEST_F(AgentAcquiresTest, PastItsShareOnlyAnAcquireThatWouldWaitIsBusy) {
   EXPECT_EQ(OutcomeOf(failed), Outcome::kUnknown);
 }
 
-// --- Retries -----------------------------------------------------------------
+// --- Retries of a lock that cannot move --------------------------------------
 
 TEST_F(AgentAcquiresTest, AnIdempotencyKeyHasOneOwner) {
+  Start({}, /*is_portable=*/false);
   Send(kOwn, Acquire());
   Grant();
   EXPECT_EQ(OutcomeOf(Send(kOwn, Acquire("key", "you"))), Outcome::kRefused);
 }
 
 TEST_F(AgentAcquiresTest, AnIdempotencyKeyConcernsOnlyItsOwnLock) {
+  Start({}, /*is_portable=*/false);
   Send(kOwn, Acquire("a"));
   Send(kOwn, Acquire("b"));
   EXPECT_EQ(CountWithdrawals(), 0);
@@ -176,6 +178,7 @@ TEST_F(AgentAcquiresTest, AnIdempotencyKeyConcernsOnlyItsOwnLock) {
 }
 
 TEST_F(AgentAcquiresTest, ARetryTakesOverItsGrantUntilThatIsRevoked) {
+  Start({}, /*is_portable=*/false);
   Hold();
   EXPECT_EQ(OutcomeOf(Ask(kOther, "key")), Outcome::kOk);
   EXPECT_EQ(custodian_.FindGrant(token_)->named_by, kOther);

@@ -236,9 +236,9 @@ TEST_F(AttachedLocksTest, ALockThatReturnsAfterAnOvertakenMoveStaysPortable) {
   EXPECT_NE(Last<ReleaseRequest>().holder, 0);
 }
 
-TEST_F(AttachedLocksTest, AnOldLeaderIsAskedAgainAtTheNextRenewal) {
+TEST_F(AttachedLocksTest, AFailedListIsReadAgainAtTheNextRenewal) {
   TakeOver();
-  Reply({.outcome = Outcome::kOk, .locks = {{kAnchorKey, kAnchor}}});
+  Reply({.outcome = Outcome::kUnavailable});
   EXPECT_TRUE(submitted().empty());
   RenewShared({});
   Report({.is_renewed = true, .size = 2});

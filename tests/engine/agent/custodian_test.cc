@@ -258,7 +258,8 @@ TEST_F(CustodianTest, AWaiterKeepsItsPlaceForAMomentWithoutItsConnection) {
   EXPECT_EQ(custodian_.withdrawals.size(), 1);
 }
 
-TEST_F(CustodianTest, ARetryGetsTheSameGrant) {
+TEST_F(CustodianTest, ARetryGetsTheSameGrantOfALockThatCannotMove) {
+  Start({}, /*is_portable=*/false);
   Hold();
   EXPECT_EQ(replies_.at(Ask(kOther, "key")).answer.token, token_);
   EXPECT_TRUE(submitted().empty());

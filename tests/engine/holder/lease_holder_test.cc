@@ -592,7 +592,7 @@ TEST_F(LeaseHolderTest, TheRenewalOfALostLockIsNotRepeated) {
   Hold();
   Submit(2, RenewRequest{"key", token_, absl::Hours(1)});
   ASSERT_EQ(Count(kRenew) + Count(kRenewMany), 1);
-  Notify({.outcome = Outcome::kNotHeld});
+  Notify({.outcome = Outcome::kNotHeld, .loss = LossReason::kReleased});
   ASSERT_EQ(told_.belief, Belief::kLost);
   Disconnect();
   EXPECT_EQ(Count(kRenew) + Count(kRenewMany), 1);
