@@ -1,6 +1,7 @@
 #include "tests/fuzz/contract_driver.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -9,6 +10,7 @@
 #include "engine/record/fingerprint.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
+#include "engine/wire/parcel.h"
 
 namespace cachalot {
 namespace {
@@ -140,7 +142,9 @@ void ContractDriver::CheckBytes(const std::string& bytes,
   CHECK(!has_left_) << "sends after LeaveCompleted";
   CHECK(bytes.size() <= size_max) << bytes.size() << " bytes";
   if (IsNearTheEnd(node_->consensus())) return;
-  const absl::StatusOr<Envelope> envelope = Decode(bytes);
+  const std::optional<Parcel> parcel = DecodeParcel(bytes);
+  const absl::StatusOr<Envelope> envelope =
+      Decode(parcel.has_value() ? parcel->message : absl::string_view(bytes));
   CHECK(envelope.ok()) << envelope.status();
   CHECK(envelope->from_address == options_.address);
 }

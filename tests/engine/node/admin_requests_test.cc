@@ -114,6 +114,7 @@ TEST_F(AdminRequestsTest, ALongRefusalIsCutToTheLimit) {
 }
 
 TEST_F(AdminRequestsTest, ASilentVoterPreventsFinalization) {
+  has_features_ = false;
   Meet({2, 3});
   Lead({2, 3});
   answering_ = {2};

@@ -81,6 +81,7 @@ TEST_F(SplitResolverTest, ALeaderAsksTheOtherCluster) {
 }
 
 TEST_F(SplitResolverTest, AMergeKeepsWideTokensWithinASecondOfTheClock) {
+  has_features_ = false;
   Lead();
   monitor_.NoteLeadership(core_);
   ASSERT_EQ(core_.table().token_step(), TokenCounter::kStep);

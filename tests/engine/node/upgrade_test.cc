@@ -92,12 +92,12 @@ TEST_F(UpgradeTest, NothingIsFinalizedWhileAVoterIsOlderOrDown) {
   StartOld(3);
   UpgradeAll(2);
   EXPECT_EQ(StateAfter(2 * kSoak), kMixed);
-  EXPECT_THAT(cluster_.Ask(1, FinalizeUpgradeRequest()).text,
+  EXPECT_THAT(cluster_.Ask(1, FinalizeUpgradeRequest{kNextFeatures}).text,
               HasSubstr("upgrade them first: n3"));
   Install(3);
   cluster_.Kill(3);
   EXPECT_EQ(StateAfter(2 * kSoak), kPending);
-  EXPECT_THAT(cluster_.Ask(1, FinalizeUpgradeRequest()).text,
+  EXPECT_THAT(cluster_.Ask(1, FinalizeUpgradeRequest{kNextFeatures}).text,
               HasSubstr("kick them first: n3"));
 }
 
@@ -106,7 +106,7 @@ TEST_F(UpgradeTest, ARequestFinalizesAHeldUpgradeAndCanBeRepeated) {
   UpgradeAll(3);
   Store(1, kUpgradeHoldKey, "held");
   for (const int node : {1, 2, 3}) {
-    EXPECT_EQ(cluster_.Ask(node, FinalizeUpgradeRequest()).outcome,
+    EXPECT_EQ(cluster_.Ask(node, FinalizeUpgradeRequest{kNextFeatures}).outcome,
               Outcome::kOk);
     EXPECT_EQ(cluster_.node(cluster_.Leader()).consensus().committed_features(),
               kNextFeatures);
