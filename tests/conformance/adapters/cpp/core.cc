@@ -90,8 +90,7 @@ class CoreAdapter {
     if (kind == "connected") {
       const bool is_local = event["local"];
       holder_.OnConnected(now_, link,
-                          {.is_local = is_local,
-                           .addresses = event["addresses"],
+                          {.addresses = event["addresses"],
                            .caller = is_local ? "user:app" : "cert:app"});
     } else if (kind == "closed") {
       links_.erase(link);
