@@ -175,6 +175,7 @@ std::vector<Voter> ChooseLearners(NodeCore& core) {
     absl::c_sort(candidates);
   }
   std::vector<Voter> learners;
+  learners.reserve(count);
   for (size_t i = 0; i < count; ++i) learners.push_back(candidates[i].voter);
   std::sort(learners.begin(), learners.end());
   return learners;

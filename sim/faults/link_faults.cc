@@ -107,10 +107,8 @@ bool Partition(World& world, Nemesis& nemesis) {
   if (world.host_count() < 2 || world.network().HasCuts()) return false;
   const uint64_t sides =
       2 + (nemesis.chance().Happens(Rate::Percent(20)) ? 1 : 0);
-  std::vector<uint64_t> side_of;
-  for (size_t i = 0; i < world.host_count(); ++i) {
-    side_of.push_back(nemesis.chance().Below(sides));
-  }
+  std::vector<uint64_t> side_of(world.host_count());
+  for (uint64_t& side : side_of) side = nemesis.chance().Below(sides);
   const absl::Duration duration =
       nemesis.chance().Draw(nemesis.options().partition);
   const std::optional<HostId> leader = FindLatestLeader(world);

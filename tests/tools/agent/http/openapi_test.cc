@@ -97,6 +97,7 @@ class OpenApiTest : public testing::Test {
   // Follows references. `allOf` only adds a description to one.
   const Json& Resolve(const Json& node) const {
     if (node.contains("allOf")) return Resolve(node.at("allOf").at(0));
+    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): part of `spec_`
     if (!node.contains("$ref")) return node;
     return Resolve(
         spec_.at(Json::json_pointer(ReadText(node, "$ref").substr(1))));
