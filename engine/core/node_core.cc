@@ -54,8 +54,7 @@ std::vector<MemberInfo> NodeCore::Members() const {
   };
   add(membership.self());
   for (const auto& [id, fact] : membership.others()) add(fact);
-  absl::c_sort(members,
-               [](const auto& a, const auto& b) { return a.id < b.id; });
+  std::ranges::sort(members, {}, &MemberInfo::id);
   return members;
 }
 
@@ -122,9 +121,7 @@ bool NodeCore::MayBeNewcomer() const {
 }
 
 bool NodeCore::HasReplaced(ClusterId other) const {
-  return absl::c_any_of(predecessors, [other](const Predecessor& lost) {
-    return lost.cluster == other;
-  });
+  return std::ranges::contains(predecessors, other, &Predecessor::cluster);
 }
 
 void NodeCore::AddPredecessor(const Predecessor& lost) {

@@ -1,14 +1,14 @@
 #include "engine/core/roster.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
 
 Profile ProfileOf(const NodeOptions& options) {
-  const bool is_named = absl::c_linear_search(options.founders, options.name);
+  const bool is_named = std::ranges::contains(options.founders, options.name);
   // Embedded members that one of them bootstraps are equals.
   const bool founds_alone =
       options.founders.empty()
@@ -55,8 +55,7 @@ void Roster::NoteVoters(const Configuration& configuration) {
 }
 
 bool Roster::HasVoted(NodeId id) const {
-  return absl::c_any_of(last_voters_,
-                        [id](const Voter& voter) { return voter.id == id; });
+  return std::ranges::contains(last_voters_, id, &Voter::id);
 }
 
 void Roster::Report(NodeId leader, VoterReport report) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/agent/client_request.h"
 #include "engine/types/limits.h"
@@ -112,7 +111,7 @@ void AgentChooser::NoteGrant(FastInstant now, absl::Duration ttl) {
 
 std::string AgentChooser::FindObjection(FastInstant now, const Link& link,
                                         const Needs& needs) const {
-  if (absl::c_linear_search(passed_, link.member())) return kLacksTheLock;
+  if (std::ranges::contains(passed_, link.member())) return kLacksTheLock;
   if (needs.member != NodeId() && needs.member != link.member()) {
     return "the locks of this client cannot move to another agent";
   }

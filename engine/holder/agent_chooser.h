@@ -97,9 +97,9 @@ class AgentChooser {
   bool is_unreachable() const {
     return active_ == LinkId() &&
            failures_ >= problems_.size() * tries_per_agent_ &&
-           std::none_of(
-               problems_.begin(), problems_.end(),
-               [](const std::string& problem) { return problem.empty(); });
+           std::ranges::none_of(problems_, [](const std::string& problem) {
+             return problem.empty();
+           });
   }
   // Whether the agent in use is ready, or the others have been tried.
   bool has_settled() const {

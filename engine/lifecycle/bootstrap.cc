@@ -4,7 +4,6 @@
 #include <utility>
 #include <variant>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/random.h"
@@ -495,7 +494,7 @@ void Bootstrap::AskMissingFounders(NodeCore& core) {
         core.options.keeps_log &&
         (FoundsAlone(core)
              ? core.claim.is_initialized || mandate_.HasRival()
-             : absl::c_linear_search(core.options.founders, fact.name));
+             : std::ranges::contains(core.options.founders, fact.name));
     if (!shares_orders && !birth_.MissesFounder(id, fact.name)) continue;
     core.out.Send({.to = id,
                    .address = fact.address,
@@ -574,7 +573,7 @@ bool Bootstrap::AdmitFromOtherCluster(NodeCore& core, Metadata& metadata,
       metadata.memory().FindVotes(envelope.cluster);
   const ClusterId agreed_to = birth_.agreed_to();
   const bool has_vote = votes != nullptr &&
-                        absl::c_linear_search(votes->ids, core.id()) &&
+                        std::ranges::contains(votes->ids, core.id()) &&
                         (agreed_to.IsNone() || agreed_to == envelope.cluster);
   if (has_vote && !list->is_led && envelope.cluster != lost_by_order_) {
     AdoptBirth(core, metadata,

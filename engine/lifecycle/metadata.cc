@@ -1,5 +1,6 @@
 #include "engine/lifecycle/metadata.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -205,7 +206,7 @@ void Metadata::AddRememberedSeeds(NodeCore& core) {
   for (const Address& peer : memory_.peers) {
     if (seeds.size() == limits::kSeedsMax) return;
     const bool is_known =
-        peer == core.options.address || absl::c_linear_search(seeds, peer);
+        peer == core.options.address || std::ranges::contains(seeds, peer);
     if (!is_known) seeds.push_back(peer);
   }
 }
@@ -347,7 +348,7 @@ const VotingRecord* Metadata::FindPastVotes(const NodeCore& core,
                                             ClusterId cluster) const {
   const VotingRecord* const votes = memory_.FindVotes(cluster);
   const bool has_ended = votes != nullptr && !votes->ids.empty() &&
-                         !absl::c_linear_search(votes->ids, core.id());
+                         !std::ranges::contains(votes->ids, core.id());
   return has_ended ? votes : nullptr;
 }
 
@@ -390,8 +391,8 @@ std::optional<PushPull> Metadata::AnswerVotes(const NodeCore& core,
   }
   PushPull former = FormerVotes(core, monitor);
   const auto has_voted = [&told](const NodeId& id) {
-    return absl::c_linear_search(told.votes.voters, id) ||
-           absl::c_linear_search(told.votes.outgoing, id);
+    return std::ranges::contains(told.votes.voters, id) ||
+           std::ranges::contains(told.votes.outgoing, id);
   };
   const VotingRecord& votes = former.votes;
   const bool counts =

@@ -6,7 +6,6 @@
 #include <optional>
 #include <variant>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/overloaded.h"
@@ -465,7 +464,7 @@ void SplitResolver::RememberEnd(ClusterId cluster) {
 }
 
 bool SplitResolver::HasSeenEnd(ClusterId cluster) const {
-  return absl::c_linear_search(ends_seen_, cluster);
+  return std::ranges::contains(ends_seen_, cluster);
 }
 
 SlowInstant SplitResolver::NextDeadline(const NodeCore& core) const {

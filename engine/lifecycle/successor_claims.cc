@@ -1,9 +1,9 @@
 #include "engine/lifecycle/successor_claims.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
-#include "absl/algorithm/container.h"
 #include "engine/lifecycle/cluster_stake.h"
 
 namespace cachalot {
@@ -22,7 +22,7 @@ void IntroduceAcross(NodeCore& core, Admission& admission,
 // A cluster that was recovered from a clone is stored as a past one without
 // votes or flags.
 bool IsRefuted(const Memory& memory, ClusterId claimant) {
-  return absl::c_linear_search(memory.past, PastCluster{.cluster = claimant});
+  return std::ranges::contains(memory.past, PastCluster{.cluster = claimant});
 }
 
 bool NoteRefuted(ClusterId claimant, Memory& memory) {
@@ -50,10 +50,8 @@ SuccessorClaims::Verdict SuccessorClaims::Hear(NodeCore& core,
   }
   if (list == nullptr || IsRefuted(metadata.memory(), envelope.cluster))
     return Verdict::kUnrelated;
-  const auto claim =
-      absl::c_find_if(list->predecessors, [&core](const Predecessor& lost) {
-        return lost.cluster == core.identity.cluster;
-      });
+  const auto claim = std::ranges::find(
+      list->predecessors, core.identity.cluster, &Predecessor::cluster);
   if (claim == list->predecessors.end()) return Verdict::kUnrelated;
   // As in a merge, the sender must answer to this node's id.
   if (envelope.to != core.id()) {

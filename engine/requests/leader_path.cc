@@ -1,8 +1,8 @@
 #include "engine/requests/leader_path.h"
 
+#include <algorithm>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 
 namespace cachalot {
@@ -93,7 +93,7 @@ NodeId LeaderPath::ChooseRelay(NodeCore& core) const {
   }
   if (relays.size() > 1) std::erase(relays, core.detours.own_relay());
   if (relays.empty()) return {};
-  if (absl::c_linear_search(relays, witness_)) return witness_;
+  if (std::ranges::contains(relays, witness_)) return witness_;
   return relays[core.random.Below(relays.size())];
 }
 

@@ -309,8 +309,7 @@ void RequestRouter::Deliver(NodeCore& core, std::vector<Reply> replies) {
 // Whether `from` may answer what we asked: it leads, or did when we asked it.
 bool RequestRouter::MayAnswer(const NodeCore& core, NodeId from) const {
   return from == core.consensus.leader() || from == leader_guess_ ||
-         from == path_.leader() ||
-         std::find(asked_.begin(), asked_.end(), from) != asked_.end();
+         from == path_.leader() || std::ranges::contains(asked_, from);
 }
 
 void RequestRouter::OnReplies(NodeCore& core, NodeId from,
@@ -371,9 +370,11 @@ bool RequestRouter::WaitsForHeartbeat(const NodeCore& core) const {
          2 * options.heartbeat_interval <=
              std::min(core.options.lease.retry_min, limits::TtlMin()) &&
          proposals_.size() < options.portions.proposals_per_turn / 2 &&
-         absl::c_all_of(proposals_, [](const LockCommand& command) {
-           return std::holds_alternative<KeepAlive>(command);
-         });
+         absl::c_all_of(
+             proposals_,
+             [](const LockCommand& command) {
+               return std::holds_alternative<KeepAlive>(command);
+             });
 }
 
 bool RequestRouter::NeedsFlush(const NodeCore& core) const {
@@ -443,8 +444,7 @@ void RequestRouter::NoteAsked(const NodeCore& core, NodeId leader) {
   // A leader lets a watch wait.
   const bool is_answer_due =
       !forward_.commands.empty() ||
-      !std::all_of(forward_.reads.begin(), forward_.reads.end(),
-                   [](const Read& read) { return read.IsWatch(); });
+      !std::ranges::all_of(forward_.reads, &Read::IsWatch);
   if (!is_answer_due) return;
   path_.NoteAsked(core, leader);
   if (core.consensus.leader().IsNone()) {
@@ -479,7 +479,7 @@ void RequestRouter::AdmitLongSessions(NodeCore& core) {
   const auto is_too_long = [allowed](const LockCommand& command) {
     return LongestBelief(command) > allowed;
   };
-  if (std::none_of(proposals_.begin(), proposals_.end(), is_too_long)) return;
+  if (std::ranges::none_of(proposals_, is_too_long)) return;
   if (!core.consensus.CanChangeVoters()) {
     std::erase_if(proposals_, is_too_long);  // they are sent again
     return;

@@ -328,8 +328,7 @@ void Application::Believe(const World& world, RequestId number,
                      .until = When(answer.lease_end)},
           .request = number,
           .ttl = request.ttl};
-  held.belief.keys.insert(held.belief.keys.end(), request.also.begin(),
-                          request.also.end());
+  held.belief.keys.append_range(request.also);
   if (options_.role == HolderRole::kLibrary) {
     held.renew_at = acquiring.began + RenewalInterval(options_, request.ttl);
   }

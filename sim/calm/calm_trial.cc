@@ -28,10 +28,9 @@ std::vector<Episode> DrawEpisodes(CalmWorld world, Chance& chance) {
   std::vector<Episode> episodes = {{"bootstrap", AwaitBootstrap}};
   const auto add = [&](const std::vector<std::vector<Episode>>& lists) {
     std::vector<Episode> all;
-    for (const auto& list : lists)
-      all.insert(all.end(), list.begin(), list.end());
+    for (const auto& list : lists) all.append_range(list);
     chance.Shuffle(all);
-    episodes.insert(episodes.end(), all.begin(), all.end());
+    episodes.append_range(all);
   };
   switch (world) {
     case CalmWorld::kLocks:

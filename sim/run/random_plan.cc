@@ -28,7 +28,7 @@ Plan DrawRandomPlan(ChoiceSource* choices) {
   plan.workload = DrawWorkload(choices);
   plan.workload.rules.leases_hold = plan.judge.clocks_in_bound;
   plan.workload.rules.sessions_end_at_once =
-      std::all_of(plan.hosts.begin(), plan.hosts.end(), [](const auto& host) {
+      std::ranges::all_of(plan.hosts, [](const auto& host) {
         return host.node.consensus.portions.frees_per_entry ==
                Portions().frees_per_entry;
       });

@@ -88,8 +88,8 @@ class LeaseHolderTest : public testing::Test {
     Submit(1, AcquireRequest{.key = "key", .ttl = kLease, .wait = wait});
   }
   size_t Count(LocalOperation operation) const {
-    return static_cast<size_t>(std::count_if(
-        sent_.begin(), sent_.end(),
+    return static_cast<size_t>(std::ranges::count_if(
+        sent_,
         [=](const Seen& seen) { return seen.request.operation == operation; }));
   }
   Seen Last(LocalOperation operation) const {

@@ -103,7 +103,7 @@ TEST_F(NodeStepTest, AGrantIsAnsweredBeforeItsLossInTheSameStep) {
   Replies replies = {
       table.Apply(LogIndex(2), ClusterTime(),
                   {sent.at(0).commands.at(0), sent.at(1).commands.at(0)})};
-  std::reverse(replies.replies.begin(), replies.replies.end());
+  std::ranges::reverse(replies.replies);
   replies.replies.push_back(
       {.kind = Reply::Kind::kSessionGone, .session = session});
   actions_.clear();

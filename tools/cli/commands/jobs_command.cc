@@ -58,7 +58,7 @@ std::vector<std::string> RowOf(const JobView& job) {
   } else if (status.last() != nullptr) {
     run = CellsOf(*status.last());
   }
-  row.insert(row.end(), run.begin(), run.end());
+  row.append_range(run);
   return row;
 }
 
