@@ -38,9 +38,8 @@ void AgentOutbox::Send(const ReplyTo& to, AgentReply&& reply) {
 void AgentOutbox::Send(const ReplyTo& to, Answer&& answer) {
   if (to.connection == ConnectionId()) return;
   if (to.connection == kEmbedder) {
-    const InPlace answered([&] {
-      return AnswerRequest{RequestId(to.id), std::move(answer)};
-    });
+    const InPlace answered(
+        [&] { return AnswerRequest{RequestId(to.id), std::move(answer)}; });
     return Emplace([&] {
       return TellEmbedder{
           EmbedderEvent(std::in_place_type<AnswerRequest>, answered)};

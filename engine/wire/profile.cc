@@ -13,7 +13,7 @@ namespace cachalot {
 namespace {
 
 // From the lowest bit. The order is part of the wire format.
-constexpr bool Profile::*kProfileFlags[] = {
+constexpr bool Profile::* kProfileFlags[] = {
     &Profile::is_announced, &Profile::keeps_log,        &Profile::is_agent,
     &Profile::is_founder,   &Profile::is_preferred,     &Profile::declines,
     &Profile::relays,       &Profile::is_in_leader_zone};

@@ -28,7 +28,7 @@ class TextView : public absl::string_view {
   // also copies a TextView correctly.
   // NOLINTBEGIN(google-explicit-constructor,*-forwarding-reference-overload)
   template <typename Text>
-  requires std::is_convertible_v<Text, absl::string_view>
+    requires std::is_convertible_v<Text, absl::string_view>
   constexpr TextView(Text&& text)
       : absl::string_view(Convert(std::forward<Text>(text))) {}
   template <internal::OnlyStandardText Text>

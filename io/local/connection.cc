@@ -220,10 +220,10 @@ void LocalServer::Connection::Admit(LocalRequest&& request) {
   // Not kRefused, which a script takes for "another has the lock".
   if (!request.refusal.empty())
     return Refuse(request.id, Outcome::kInvalid, std::move(request.refusal));
-  AgentEvent event(
-      std::in_place_type<RequestReceived>, InPlace([&] {
-        return RequestReceived{id_, ToClientRequest(std::move(request))};
-      }));
+  AgentEvent event(std::in_place_type<RequestReceived>, InPlace([&] {
+                     return RequestReceived{
+                         id_, ToClientRequest(std::move(request))};
+                   }));
   auto& received = std::get<RequestReceived>(event);
   received.is_concurrent =
       translator_ == nullptr || translator_->is_concurrent();

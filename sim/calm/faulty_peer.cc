@@ -213,8 +213,8 @@ void SendOutOfTurn(const Recipient& to) {
            TimeoutNow{to.node.consensus().leads() ? term : former},
            VoteReply{term, true}, Append{.term = former},
            VoteRequest{.term = term.Next(),
-           .last_index = LogIndex(1000000),
-           .last_term = term},
+                       .last_index = LogIndex(1000000),
+                       .last_term = term},
            LeaveReply{former, clock}, LeaveReply{term, clock + 1},
            ClusterEnded{}, BirthAcceptance{to.honest.cluster}}) {
     to.DemandDropped(

@@ -44,10 +44,7 @@ std::vector<Excess> ListExcesses() {
       {"twice", [](auto& it) { it.also[0] = it.also[1]; }},
       {"`permits`", [](auto& it) { it.demand.takes = 1; }},
       {"1 to 2", [](auto& it) { it.also[0].demand.permits = 2; }},
-      {"in mode",
-       [](auto& it) {
-         it.demand = {LockMode::kShared, 2, 1};
-       }},
+      {"in mode", [](auto& it) { it.demand = {LockMode::kShared, 2, 1}; }},
       {"holds", [](auto& it) { it.holding.resize(limits::kHoldingMax + 1); }},
       {"single", [](auto& it) { it.is_cached = true; }},
 

@@ -57,8 +57,7 @@ class LargeWorld : private Workload {
     Stage("30 % crash", [this] { Crash(Pick(Percent(30))); });
     Stage("restart", [this] { StartTheRest(); });
     Stage("churn", [this] { Churn(); });
-    Stage(
-        "5 % slow", [this] { SlowDown(); }, /*may_misjudge=*/true);
+    Stage("5 % slow", [this] { SlowDown(); }, /*may_misjudge=*/true);
     Stage("30 % cut off", [this] { Partition(); });
     if (const Complaint complaint = workload_.Check()) Fail(*complaint);
     if (!judge_.violations().empty())

@@ -32,9 +32,9 @@ void Write(const std::string& path, const std::string& text) {
 class FormatTest : public testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_EQ(Shell("clang-format --version").second, 0)
-        << "clang-format is missing; --config=second_stage installs it "
-           "(apt-get install clang-format)";
+    ASSERT_EQ(Shell("clang-format-22 --version").second, 0)
+        << "clang-format-22 is missing; --config=second_stage installs it "
+           "(apt-get install clang-format-22)";
   }
 };
 
@@ -45,15 +45,16 @@ TEST_F(FormatTest, TheWholeTreeIsFormatted) {
     if (IsCpp(path)) absl::StrAppend(&list, tree.Absolute(path), "\n");
   }
   Write(Temporary("sources"), list);
-  const auto [output, code] = Shell(absl::StrCat(
-      "xargs -a '", Temporary("sources"), "' clang-format --dry-run -Werror"));
-  EXPECT_EQ(code, 0) << output << "Run clang-format -i on these files.";
+  const auto [output, code] =
+      Shell(absl::StrCat("xargs -a '", Temporary("sources"),
+                         "' clang-format-22 --dry-run -Werror"));
+  EXPECT_EQ(code, 0) << output << "Run clang-format-22 -i on these files.";
 }
 
 TEST_F(FormatTest, APlantedMisfitIsFound) {
   Write(Temporary("misfit.cc"), "int  f( ){return 1 ;}\n");
   EXPECT_NE(
-      Shell(absl::StrCat("clang-format --style=Google --dry-run -Werror '",
+      Shell(absl::StrCat("clang-format-22 --style=Google --dry-run -Werror '",
                          Temporary("misfit.cc"), "'"))
           .second,
       0);

@@ -52,8 +52,7 @@ void SeedRun::LimitTo(absl::Duration time) {
 SeedOutcome SeedRun::Play(const std::function<void(Simulation&)>& scenario) {
   context_.watch().BeginRun(seed_);
   Simulation simulation(*this);
-  context_.Guard(
-      HostId(), [&] { scenario(simulation); }, [] { return true; });
+  context_.Guard(HostId(), [&] { scenario(simulation); }, [] { return true; });
   if (phase_ == Phase::kBeforeRun)
     Fail("the scenario has tested nothing: call Simulation::Run() in it");
   return {.story = context_.TakeStory(),

@@ -169,11 +169,8 @@ TEST_F(ContinuityTest, ADirectoryMovesToAnotherAddressWithItsId) {
   const NodeId id = cluster_.node(3).id();
   cluster_.Kill(3);
   StartWith(4, cluster_.DiskOf(3));
-  EXPECT_TRUE(cluster_.RunUntil(
-      [&] {
-        return AllVote(cluster_, {1, 2, 4});
-      },
-      absl::Seconds(5)));
+  EXPECT_TRUE(cluster_.RunUntil([&] { return AllVote(cluster_, {1, 2, 4}); },
+                                absl::Seconds(5)));
   EXPECT_EQ(cluster_.node(4).id(), id);
   EXPECT_TRUE(cluster_.node(1).Diagnose().duplicates.empty());
 }

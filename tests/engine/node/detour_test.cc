@@ -23,9 +23,8 @@ class DetourTest : public testing::Test {
         options.id_mark = static_cast<uint64_t>(i);
       });
     }
-    ASSERT_TRUE(cluster_.RunUntil([this] {
-      return AllVote(cluster_, {1, 2, 3});
-    }));
+    ASSERT_TRUE(
+        cluster_.RunUntil([this] { return AllVote(cluster_, {1, 2, 3}); }));
     cluster_.on_parcel = [this](int from, const std::string& bytes) {
       if (from == 3) last_parcel_ = bytes;
     };

@@ -24,9 +24,8 @@ class LeaderPlacementTest : public testing::Test {
         options.leader_zone = leader_zone;
       });
     }
-    ASSERT_TRUE(cluster_.RunUntil([this] {
-      return AllVote(cluster_, {1, 2, 3});
-    }));
+    ASSERT_TRUE(
+        cluster_.RunUntil([this] { return AllVote(cluster_, {1, 2, 3}); }));
   }
 
   // Each second the followers report the trip to the leader that `trip_to`

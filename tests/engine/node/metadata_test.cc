@@ -77,7 +77,7 @@ TEST_F(MetadataTest, AClusterThatWorksIsRememberedWhateverWasSaidOfIt) {
   core_.options.memory.emplace();
   Lead();
   Saves();
-  for (bool Memory::*flag : {&Memory::is_lost, &Memory::has_given_up}) {
+  for (bool Memory::* flag : {&Memory::is_lost, &Memory::has_given_up}) {
     metadata_.mutable_memory().*flag = true;
     EXPECT_TRUE(Saves());
     EXPECT_FALSE(disk_.*flag);

@@ -37,9 +37,8 @@ class PortableNodeTest : public testing::Test {
   void StartThree() {
     Start(1, {});
     for (const int node : {2, 3}) Start(node, {1});
-    ASSERT_TRUE(cluster_.RunUntil([&] {
-      return AllVote(cluster_, {1, 2, 3});
-    }));
+    ASSERT_TRUE(
+        cluster_.RunUntil([&] { return AllVote(cluster_, {1, 2, 3}); }));
   }
   // Most of the members get no copy of the log.
   void StartOneVoterAmongMany() {

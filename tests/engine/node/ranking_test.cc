@@ -207,9 +207,8 @@ TEST_F(RankingTest, AClusterIsConvertedOneAgentAtATime) {
   for (const int node : {1, 2, 3}) {
     cluster_.Kill(node);
     Start({node}, Agent);
-    ASSERT_TRUE(cluster_.RunUntil([&] {
-      return AllVote(cluster_, {1, 2, 3});
-    }));
+    ASSERT_TRUE(
+        cluster_.RunUntil([&] { return AllVote(cluster_, {1, 2, 3}); }));
   }
   EXPECT_EQ(leader().FindSurvival().lacking_log_count(), 0);
 }

@@ -44,7 +44,7 @@ class JobMetrics {
   }
 
   void AddOfLastRun(absl::string_view name, absl::string_view help,
-                    auto JobRun::*field) {
+                    auto JobRun::* field) {
     Add(name, help, [field](const JobView& job) {
       const JobRun* const last = job.status.last();
       return last != nullptr ? std::optional((*last).*field) : std::nullopt;

@@ -33,7 +33,7 @@ struct Rival {
 
 struct Metric {
   const char* name;
-  double TurnFigures::*value;
+  double TurnFigures::* value;
 };
 
 // One workload, which Cachalot and its peers run in turns.
