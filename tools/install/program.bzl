@@ -19,6 +19,7 @@ def program(name, archives = [], **kwargs):
             "//conditions:default": ["-l:lib%s.a" % archive for archive in archives + ["utf8proc"]] + [
                 "-Wl,--whole-archive,-l:libstdc++.a,--no-whole-archive",
                 "-static-libgcc",
+                "-Wl,--strip-debug",  # which is 20 MB in that archive
             ],
         }) + ["-Wl,--as-needed,--gc-sections"],
         deps = ["//tools/cli:cachalot_main"],
