@@ -726,6 +726,8 @@ TEST_F(BirthsTest, OneFounderThatRemembersALossSufficesForAQuarantine) {
   for (const int i : {1, 2, 3}) cluster_.Kill(i);
   for (const int i : {1, 2, 3}) {
     StartWithMemory(i, founders, [i](NodeOptions& options) {
+      // B8 needs a founder that had not saved the entry with the features.
+      options.memory->votes.configured_at = LogIndex(1);
       if (i != 3) options.memory = Memory();
     });
   }
