@@ -72,9 +72,22 @@ def script(page, words):
     return block(page, words).script()
 
 
+def make_prefix_private():
+    """Covers /usr/local, and keeps the test's compilers on the machines' PATH."""
+    compilers = [pathlib.Path(shutil.which(name)) for name in ["gcc", "g++"]]
+    covered, copy = os.open(PREFIX, os.O_PATH), PREFIX / "covered"
+    call("mount", "-n", "-t", "tmpfs", "-o", "mode=755", "none", PREFIX)
+    for folder in [copy, PREFIX / "bin"]:
+        folder.mkdir()
+    call("mount", "-n", "--no-canonicalize", "--bind", f"/proc/{os.getpid()}/fd/{covered}", copy)
+    for path in compilers:
+        target = copy / path.relative_to(PREFIX) if path.is_relative_to(PREFIX) else path
+        (PREFIX / "bin" / path.name).symlink_to(target)
+
+
 def install():
     """Fills a private /usr/local with the product, the stand-ins and the jobs that pages name."""
-    call("mount", "-n", "-t", "tmpfs", "-o", "mode=755", "none", PREFIX)
+    make_prefix_private()
     call("tools/install/install.sh", f"--prefix={PREFIX}")
     SOURCE.mkdir(parents=True)
     for file in ["BUILD", "install/debian/cachalot.service", "install/debian/cachalot.toml"]:
