@@ -27,6 +27,8 @@ def tidy(files, scratch):
     libgcc = subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True)
     command.append(f"--gcc-install-dir={pathlib.Path(libgcc).parent}")
     command += ["-isystem", "io/include", "-isystem", "tools/simulation"]  # the public headers
+    # Debian's libraries use std::aligned_storage. g++ reports what our own code uses.
+    command.append("-Wno-deprecated-declarations")
     # With the default of 225,000, the analyzer spends minutes on paths through libraries.
     command += ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=5000"]
     result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
