@@ -116,8 +116,8 @@ TEST_F(SplitTest, TwoClustersBecomeOne) {
 TEST_F(SplitTest, ToldToAlarmTheyStayAndStatusSaysWhatToDo) {
   StartBoth("alarm");
   const absl::Status told = Eventually("a problem", Patience(), [&] {
-    return HasProblem(0, "run \"cachalot leave\"") &&
-           HasProblem(1, "run \"cachalot leave\"");
+    return HasProblem(0, "Run `cachalot dissolve`") &&
+           HasProblem(1, "Run `cachalot dissolve`");
   });
   EXPECT_TRUE(told.ok()) << told;
   EXPECT_EQ(Clusters().size(), 2u);
