@@ -13,6 +13,7 @@ import pathlib
 import re
 import shutil
 import signal
+import subprocess
 import unittest
 
 from tests.readme import blocks
@@ -73,16 +74,18 @@ def script(page, words):
 
 
 def make_prefix_private():
-    """Covers /usr/local, and keeps the test's compilers on the machines' PATH."""
+    """Covers /usr/local, and gives the machines the test's compilers with their library."""
     compilers = [pathlib.Path(shutil.which(name)) for name in ["gcc", "g++"]]
     covered, copy = os.open(PREFIX, os.O_PATH), PREFIX / "covered"
     call("mount", "-n", "-t", "tmpfs", "-o", "mode=755", "none", PREFIX)
-    for folder in [copy, PREFIX / "bin"]:
+    for folder in [copy, PREFIX / "bin", PREFIX / "lib"]:
         folder.mkdir()
     call("mount", "-n", "--no-canonicalize", "--bind", f"/proc/{os.getpid()}/fd/{covered}", copy)
     for path in compilers:
         target = copy / path.relative_to(PREFIX) if path.is_relative_to(PREFIX) else path
         (PREFIX / "bin" / path.name).symlink_to(target)
+    runtime = subprocess.check_output(["g++", "-print-file-name=libstdc++.so.6"], text=True)
+    (PREFIX / "lib/libstdc++.so.6").symlink_to(runtime.strip())
 
 
 def install():

@@ -15,6 +15,7 @@ PATIENCE_S = 60
 # g++ needs several CPU-seconds, and shares the cores with the simulator's tests.
 BUILD_PATIENCE_S = 300
 PREFIX = pathlib.Path("/usr/local")
+LIBRARY_LISTS = sorted(pathlib.Path("/etc/ld.so.conf.d").glob("*.conf"))
 NUMBERS = itertools.count()
 
 # A user namespace may have only one user, so cachalot is another name of root.
@@ -22,6 +23,8 @@ FILES = {
     "etc/passwd": "root:x:0:0::/root:/bin/sh\ncachalot:x:0:0::/var/lib/cachalot:/bin/false\n",
     "etc/group": "root:x:0:\ncachalot:x:0:\nbackup:x:34:\n",
     "etc/nsswitch.conf": "passwd: files\ngroup: files\nhosts: files\n",
+    # The linker of GCC 16 may know the system's libraries only from this file.
+    "etc/ld.so.conf": "".join(map(pathlib.Path.read_text, LIBRARY_LISTS)),
 }
 FOLDERS = ["etc/cachalot", "var/lib", "var/backups", "run", "home", "output"]
 
