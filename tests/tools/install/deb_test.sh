@@ -44,7 +44,7 @@ installation() {
   start
   check
   /usr/bin/python3 -c 'import cachalot; cachalot.connect().lock("job").release()'
-  /usr/bin/python3 -c 'import cachalot; cachalot.Member("127.0.0.1:0").close()'
+  /usr/bin/python3 -c 'import ctypes; ctypes.CDLL("libcachalot.so.0")'
   setpriv --reuid nobody --regid cachalot --clear-groups cachalot run job -- true
   [[ "$(setpriv --reuid nobody --regid nogroup --clear-groups cachalot status 2>&1)" == *usermod* ]]
   # Any user could have made the directory now.
