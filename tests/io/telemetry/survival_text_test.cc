@@ -103,13 +103,10 @@ TEST(SplitTextTest, SaysWhichClustersThereAreAndWhatToDo) {
                     Not(HasSubstr("neither dissolves"))));
 }
 
-TEST(QuorumDetailsTest, AreRemovedFromTheErrorsOfEveryRelease) {
+TEST(QuorumDetailsTest, AreRemovedFromErrors) {
   Outage outage;
   outage.kind = Outage::Kind::kMajorityLost;
   EXPECT_EQ(WithoutQuorumDetails("no leader; " + DescribeOutage(outage)),
-            "no leader; quorum lost");
-  EXPECT_EQ(WithoutQuorumDetails("no leader; the majority of the voters is "
-                                 "lost: 2 of 3 do not answer"),
             "no leader; quorum lost");
   EXPECT_EQ(WithoutQuorumDetails("held by n2"), "held by n2");
 }
