@@ -83,7 +83,7 @@ void HideValidators(CLI::Option& option) {
   try {
     for (int i = 0;; ++i) option.get_validator(i)->description("");
   } catch (const CLI::OptionNotFound&) {
-    // That was the last.
+    return;  // that was the last
   }
 }
 
@@ -200,6 +200,7 @@ void Prepare(const CLI::App& command, std::vector<std::string>& words) {
       words[at] = flag;
       words.emplace(words.begin() + static_cast<ptrdiff_t>(++at));
     } else if (words[at] == flag && option->get_items_expected_min() > 0 &&
+               // NOLINTNEXTLINE(bugprone-inc-dec-in-conditions): && orders it
                ++at < words.size() &&
                (words[at] == "--" ||
                 FindOption(command,

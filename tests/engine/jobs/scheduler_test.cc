@@ -85,7 +85,9 @@ class SchedulerTest : public testing::Test, protected JobRig {
       return std::nullopt;
     };
   }
-  static auto Are(auto... items) { return testing::ElementsAre(items...); }
+  static auto Are(const auto&... items) {
+    return testing::ElementsAre(items...);
+  }
   static auto Says(const char* words) {
     return testing::ElementsAre(testing::HasSubstr(words));
   }

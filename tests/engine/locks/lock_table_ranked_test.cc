@@ -35,6 +35,7 @@ class RankedListTest : public LockTableTest {
   std::vector<std::string> Keys(const ListLocksRequest& request) {
     answer_ = table_.ListInOrder(request, time_);
     std::vector<std::string> keys;
+    keys.reserve(answer_.locks.size());
     for (const LockInfo& lock : answer_.locks) keys.push_back(lock.key);
     return keys;
   }

@@ -136,7 +136,7 @@ void CloseAllBut(std::vector<int> kept) {
 
 void RedirectToNull(int fd) {
   const FileDescriptor null(open("/dev/null", O_RDWR | O_CLOEXEC));
-  dup2(null.get(), fd);
+  if (null.get() >= 0) dup2(null.get(), fd);
 }
 
 void LeaveStandardStreams() {

@@ -43,6 +43,7 @@ absl::StatusOr<EtcdCluster> EtcdCluster::Start(const std::string& folder,
     return absl::StrCat("https://127.0.0.1:", (*ports)[i]);
   };
   std::vector<std::string> peers;
+  peers.reserve(kMembers);
   for (size_t i = 0; i < kMembers; ++i) {
     peers.push_back(absl::StrCat("etcd", i, "=", url(i)));
   }

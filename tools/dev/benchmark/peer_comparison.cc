@@ -186,7 +186,8 @@ absl::StatusOr<absl::Duration> MeasureRoundTrip(absl::Duration duration) {
   socklen_t size = sizeof address;
   const FileDescriptor listener(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const FileDescriptor near(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (bind(listener.get(), name, size) != 0 || listen(listener.get(), 1) != 0 ||
+  if (listener.get() < 0 || near.get() < 0 ||
+      bind(listener.get(), name, size) != 0 || listen(listener.get(), 1) != 0 ||
       getsockname(listener.get(), name, &size) != 0 ||
       connect(near.get(), name, size) != 0) {
     return SystemError("loopback", errno);

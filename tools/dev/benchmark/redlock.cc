@@ -193,6 +193,7 @@ absl::Status RedlockLoad::Read(Pipeline& pipeline) {
 absl::StatusOr<PairFigures> RedlockLoad::Run() {
   for (size_t i = 0; i < clients_.size(); ++i) Send(i, Step::kAcquiring);
   std::vector<pollfd> watched;
+  watched.reserve(pipelines_.size());
   for (const Pipeline& pipeline : pipelines_)
     watched.push_back({pipeline.socket.get(), POLLIN, 0});
   while (true) {
