@@ -14,7 +14,7 @@ bool MachineHas(const std::string& feature) {
   const std::string command =
       absl::StrCat("tests/runner/needs.sh ", test.test_suite_name(), ".",
                    test.name(), " ", feature);
-  const int status = std::system(command.c_str());
+  const int status = std::system(command.c_str());  // NOLINT(bugprone-*)
   EXPECT_TRUE(status == 0 || status == W_EXITCODE(77, 0)) << command;
   return status == 0;
 }

@@ -55,6 +55,7 @@ CountedCluster::Costs CountedCluster::RunPairs(size_t clients, size_t rounds) {
   for (size_t round = 0; round < rounds; ++round) {
     std::vector<Request> requests;
     for (size_t i = 0; i < clients; ++i) {
+      // NOLINTNEXTLINE(performance-inefficient-vector-operation)
       requests.emplace_back(AcquireRequest{.key = absl::StrCat("key-", i),
                                            .ttl = absl::Minutes(1),
                                            .client = client});
