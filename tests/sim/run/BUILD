@@ -6,9 +6,12 @@ room_tests(
         "runner_test": {"size": "large", "shard_count": 4},
     },
     deps = [
+        "//engine/consensus",
+        "//engine/node",
         "//engine/types",
         "//sim/calm",
         "//sim/checkers",
+        "//sim/clients",
         "//sim/faults",
         "//sim/jobs",
         "//sim/judge",

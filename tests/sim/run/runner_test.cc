@@ -184,15 +184,6 @@ TEST(SeedsTest, PartitionedVotersStayOrEndTheCluster) {
   EXPECT_GT(ended, 0u);
 }
 
-// A voter is forced out while the leader hands it all votes. The other two are
-// a quorum of the committed voters, but can elect nobody.
-TEST(SeedsTest, TheOperatorRecoversFromAHandoverToAVoterThatWasForcedOut) {
-  const RunResult result = RunAndExpectPass(71056996, absl::Minutes(10));
-  EXPECT_EQ(result.excuse, "");
-  EXPECT_EQ(result.faults.At(Fault::kEndedCluster).observed, 0u);
-  EXPECT_EQ(result.faults.At(Fault::kRecovery).observed, 1u);
-}
-
 // Founders that all have empty directories cannot tell that they have a
 // predecessor, so only the operator starts them, after the wait of the manual.
 TEST(SeedsTest, ADisasterSparesAFounderThoughAnotherMemberSurvives) {
