@@ -10,7 +10,10 @@ _SIMULATED_STEP = _below("engine", "base client consensus core locks membership 
 # Lock requests spend their time in these rooms.
 _REQUEST_PATH = _below("engine", "agent base client consensus core holder locks node requests storage types wire") + \
                 _below("io", "api disk driver local net os secure service thin") + \
-                _below("tools", "agent/http agent/http_wire agent/json dev/benchmark")
+                _below("tools", "agent/http_wire agent/json dev/benchmark")
+
+# Its JSON parser is a sixth of an agent's work for a client of the HTTP API.
+_INLINED = "tools/agent/http"
 
 # Nothing throws or catches below these folders.
 _PURE = ["engine", "sim", "tests/engine", "tests/scenarios", "tests/sim"]
@@ -21,6 +24,18 @@ _WITH_JSON = ["sim/clients", "sim/report", "tests/sim/report"]
 # Inlines position-independent code as that of a program is inlined. Mutants
 # need the default: see tests/mutants/mutant.bzl.
 _RELEASE = ["-fno-semantic-interposition"]
+
+_RELEASE_HOT = _RELEASE + ["-O2", "-fomit-frame-pointer", "-fno-plt", "-mstringop-strategy=libcall"]
+
+# g++ limits inlining to a share of the unit's size, which a whole room uses up
+# before its hot functions. Early inlining does not count against that share.
+_MORE_INLINING = [
+    "--param=early-inlining-insns=30",
+    "--param=inline-unit-growth=200",
+    "--param=large-function-growth=400",
+    "--param=max-inline-insns-auto=30",
+    "--param=max-inline-insns-single=200",
+]
 
 # The options of each level. //tools/build has a target NAME_headers for each.
 LEVELS = {
@@ -34,7 +49,8 @@ LEVELS = {
     # With -c opt.
     "release_rare": _RELEASE + ["-Og"],
     "release_common": _RELEASE + ["-O1"],
-    "release_hot": _RELEASE + ["-O2", "-fomit-frame-pointer", "-fno-plt", "-mstringop-strategy=libcall"],
+    "release_hot": _RELEASE_HOT,
+    "release_inlined": _RELEASE_HOT + _MORE_INLINING,
     "release_test": _RELEASE + ["-O2"],
     # With -c dbg.
     "debug": [],
@@ -50,11 +66,17 @@ def _default_level(package):
 def _release_level(package):
     if _is_below(package, ["tests"]):
         return "release_test"
+    if package == _INLINED:
+        return "release_inlined"
     if package in _REQUEST_PATH:
         return "release_hot"
     if _is_below(package, ["sim", "tools/dev/simulator"]) and package not in _SIMULATED_STEP:
         return "release_rare"
     return "release_common"
+
+def release_rank(package):
+    """Zero for the best optimized rooms of a release, and more for the others."""
+    return {"release_inlined": 0, "release_hot": 1}.get(_release_level(package), 2)
 
 def level_of(name, packages):
     """Declares the precompiled header that suits all the packages, and returns its label."""

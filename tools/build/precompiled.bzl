@@ -36,7 +36,7 @@ def _precompiled_header_impl(ctx):
     copts = ctx.attr.copts
     if "clang" in toolchain.compiler_executable:
         # clang's -Og is its -O1.
-        copts = ["-O0" if copt == "-Og" else copt for copt in copts if not copt.startswith("-m")]
+        copts = ["-O0" if copt == "-Og" else copt for copt in copts if not copt.startswith(("-m", "--param"))]
     elif ctx.label.workspace_name:
         # The toolchain is unknown, and the program may catch what a shared inline function throws.
         copts = [copt for copt in copts if copt != "-fno-exceptions" and not copt.startswith("-m")]

@@ -1,23 +1,11 @@
 """One archive of a library and of all of ours that it needs."""
 
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
-
-def _linker_inputs(library):
-    return library[CcInfo].linking_context.linker_inputs.to_list() if library else []
+load(":objects.bzl", "objects_of")
 
 def _archive_impl(ctx):
-    objects = []
-    left_out = [linker_input.owner for linker_input in _linker_inputs(ctx.attr.beside)]
-    for linker_input in _linker_inputs(ctx.attr.library):
-        if linker_input.owner in left_out:
-            continue
-
-        # What is not ours comes from Debian, as archives of its own.
-        if linker_input.owner.workspace_name != ctx.label.workspace_name:
-            continue
-        for library in linker_input.libraries:
-            # For programs at any address, and for a shared library.
-            objects.extend(library.pic_objects or library.objects or [])
+    left_out = objects_of(ctx, ctx.attr.beside) if ctx.attr.beside else []
+    objects = [file for file in objects_of(ctx, ctx.attr.library) if file not in left_out]
     archive = ctx.actions.declare_file(ctx.attr.archive_name)
     toolchain = find_cpp_toolchain(ctx)
     arguments = ctx.actions.args()

@@ -1,5 +1,7 @@
 """The `cachalot` program, as it is copied to other machines."""
 
+load(":objects.bzl", "hot_objects")
+
 def program(name, archives = [], **kwargs):
     """Links in the libraries that other machines lack, or have in other versions.
 
@@ -11,8 +13,13 @@ def program(name, archives = [], **kwargs):
       archives: further libraries to link in, such as "ssl".
       **kwargs: as for cc_binary.
     """
+    hot_objects(name = name + "_hot_objects", library = "//tools/cli:cachalot_main", tags = ["manual"])
     native.cc_binary(
         name = name,
+        srcs = select({
+            "//tools/build:opt": [name + "_hot_objects"],
+            "//conditions:default": [],
+        }),
         # The archives come first, so the shared libraries that follow are not needed.
         linkopts = select({
             "//tools/build:not_debian": [],
