@@ -181,23 +181,19 @@ struct ClientRequest {
   // Null if it is of another kind. `Kind` is an alternative of RequestBody, or
   // of a GrantRequest, a ClusterRequest or a DriverRequest.
   template <typename Kind>
-  const Kind* as() const {
+  auto* as(this auto&& self) {
     using Tag = std::in_place_type_t<Kind>;
     if constexpr (std::is_constructible_v<RequestBody, Tag>) {
-      return std::get_if<Kind>(&what);
+      return std::get_if<Kind>(&self.what);
     } else if constexpr (std::is_constructible_v<DriverRequest, Tag>) {
-      return std::get_if<Kind>(std::get_if<DriverRequest>(&what));
+      return std::get_if<Kind>(std::get_if<DriverRequest>(&self.what));
     } else if constexpr (std::is_constructible_v<Request, Tag>) {
-      const auto* const outer = std::get_if<ClusterRequest>(&what);
+      auto* const outer = std::get_if<ClusterRequest>(&self.what);
       return outer == nullptr ? nullptr : std::get_if<Kind>(&outer->body);
     } else {
-      const auto* const outer = std::get_if<GrantRequest>(&what);
+      auto* const outer = std::get_if<GrantRequest>(&self.what);
       return outer == nullptr ? nullptr : std::get_if<Kind>(&outer->what);
     }
-  }
-  template <typename Kind>
-  Kind* as() {
-    return const_cast<Kind*>(std::as_const(*this).template as<Kind>());
   }
   template <typename... Kinds>
   bool is() const {
