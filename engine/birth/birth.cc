@@ -231,7 +231,7 @@ void Birth::Receive(SlowInstant now, NodeId from,
         binding_->inviter == from && binding_->attempt < invitation.attempt;
     if (!is_same && !replaces) return;
   }
-  // An inviter before 0.13.0 names no source.
+  // An inviter that knows of no values may not have heard this node's offer.
   const uint64_t source = invitation.source != 0 ? invitation.source : source_;
   binding_ = Binding{.inviter = from,
                      .attempt = invitation.attempt,

@@ -17,14 +17,7 @@ bool IsOrdered(const ValueOffer& offer) {
 // Tokens follow the wall clock, so they order backups and unrelated logs.
 bool IsLater(const ValueOffer& first, const ValueOffer& second) {
   if (first.Supersedes(second.end)) return true;
-  if (second.Supersedes(first.end) || first.source == 0 || second.source == 0)
-    return false;
-  return first.tokens > second.tokens;
-}
-
-bool AreDifferent(const ValueOffer& first, const ValueOffer& second) {
-  return first.source != 0 && second.source != 0 &&
-         first.checksum != second.checksum;
+  return !second.Supersedes(first.end) && first.tokens > second.tokens;
 }
 
 }  // namespace
@@ -46,7 +39,7 @@ SourceChoice ChooseSource(
   if (!best->is_empty) choice.source = best->source;
   for (const std::string& founder : choice.founders) {
     const ValueOffer& offer = offers.at(founder);
-    if (!AreDifferent(offer, *best)) continue;
+    if (offer.checksum == best->checksum) continue;
     choice.is_contested = true;
     if (!IsLater(*best, offer)) choice.latest.clear();
   }

@@ -19,7 +19,7 @@ struct SourceChoice {
   // The founder whose values are the latest; empty if that cannot be told.
   std::string latest;
   // ValueOffer::source of the latest values, or of the first among equals. Zero
-  // if there is no value, or if that founder's release names no source.
+  // if there is no value.
   uint64_t source = 0;
   // Whether an operator has chosen the competing values, and whether they
   // differ.

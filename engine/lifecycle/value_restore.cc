@@ -163,8 +163,8 @@ void ValueRestore::Offer(NodeCore& core, const Memory& memory) {
   }
 }
 
-// Without a named source, an operator's values are still sent: the founder with
-// the latest may run a release that names none.
+// An operator's backup is restored even if it has no values, and so is not
+// named as the source.
 void ValueRestore::NameSource(NodeCore& core, Metadata& metadata,
                               uint64_t source) {
   hold_.Expect(source);

@@ -131,7 +131,6 @@ inline constexpr char kElectionPrefix[] = "election/";
 
 // The orders other than kByKey show an operator what is stuck. They have one
 // page, and omit elections and scheduled jobs, whose standbys wait by design.
-// An agent or a leader before 0.13.0 answers in the order of the keys.
 enum class ListOrder : uint8_t {
   kByKey,
   // The locks that have waiters, each with its oldest holder. Answer::waiters

@@ -67,12 +67,5 @@ TEST(SourceChoiceTest, TokensTellWhichBackupIsTheLatestUnlessTheyAreEqual) {
   EXPECT_EQ(choice.latest, "");
 }
 
-TEST(SourceChoiceTest, AnOlderReleaseWithTheLatestLogSendsItUnnamed) {
-  const SourceChoice choice =
-      ChooseSource({{"a", OfferOfLog(5, 7)}, {"b", OfferOfLog(9, 0)}});
-  EXPECT_EQ(choice.source, 0);
-  EXPECT_FALSE(choice.is_contested);
-}
-
 }  // namespace
 }  // namespace cachalot
