@@ -227,40 +227,21 @@ class PackageTest(unittest.TestCase):
             lonely.connect(timeout=0.15)
         lonely.close()
 
-    def test_a_loss_is_raised_in_the_block(self) -> None:
+    def test_a_loss_is_raised_at_the_end_of_the_block(self) -> None:
         with self.assertRaisesRegex(cachalot.LockLost, "revoked"):
-            with self.cluster.lock("lost", raise_on_loss=True):
+            with self.cluster.lock("lost") as held:
                 taken = self.agent.run(
                     "release", "lost", "--force", "--reason", "wanted"
                 )
                 self.assertEqual(taken.returncode, 0, taken.stderr)
-                while True:
+                while held.remaining:
                     pass
 
-    def test_an_inner_block_does_not_swallow_the_loss_of_an_outer(self) -> None:
-        with self.assertRaisesRegex(cachalot.LockLost, "revoked"):
-            with self.cluster.lock("outer", raise_on_loss=True):
-                with self.cluster.lock("inner") as inner:
-
-                    def release() -> None:
-                        self.agent.run(
-                            "release", "outer", "--force", "--reason", "wanted"
-                        )
-                        while True:
-                            pass
-
-                    # The loss comes while the inner block ends.
-                    inner.release = release  # type: ignore[method-assign]
-                for _ in range(10**7):
+    def test_a_block_that_outlasts_its_lease_fails(self) -> None:
+        with self.assertRaisesRegex(cachalot.LockLost, "expired"):
+            with self.cluster.lock("alone", ttl=0.1, renew=False) as held:
+                while held.remaining > 0:
                     pass
-                self.fail("went on without the outer lock")
-        # The inner one was released all the same.
-        self.cluster.lock("inner", wait=0).release()
-
-    def test_a_block_that_does_not_ask_is_left_alone(self) -> None:
-        with self.cluster.lock("alone", ttl=0.1, renew=False) as held:
-            while held.remaining > 0:
-                pass
         with self.assertRaises(cachalot.LockLost):
             held.renew()
 

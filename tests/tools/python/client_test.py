@@ -147,13 +147,11 @@ class Locks(ClientTest):
 
     def test_a_revoked_lock_passes_on_when_its_block_has_ended(self):
         with self.assertRaisesRegex(cachalot.LockLost, "revoked.*wanted"):
-            with self.cluster.lock(self.key, HOUR, raise_on_loss=True) as held:
-                try:
-                    self.cluster.revoke(self.key, "wanted", token=held.token)
-                    await_true("the interruption", lambda: False)
-                finally:
-                    self.assertEqual(held.remaining, 0)
-                    self.assertEqual(self.cluster.get(self.key).holders[0].revoked, "wanted")
+            with self.cluster.lock(self.key, HOUR) as held:
+                self.cluster.revoke(self.key, "wanted", token=held.token)
+                held.lost.wait(PATIENCE_S)
+                self.assertEqual(held.remaining, 0)
+                self.assertEqual(self.cluster.get(self.key).holders[0].revoked, "wanted")
         self.cluster.lock(self.key, wait=5).release()
         self.assertRaises(cachalot.LockLost, self.cluster.revoke, self.key, "again")
 
@@ -228,25 +226,21 @@ class Locks(ClientTest):
             await_waiters(self.cluster, self.key, 0)
         self.assertRaisesRegex(cachalot.Error, "closed", other.get, self.key)
 
-    def test_the_end_of_a_client_interrupts_a_block_of_its_own_thread(self):
+    def test_the_end_of_a_client_fails_a_block_of_its_own_thread(self):
         other = cachalot.connect(self.agent.socket)
-        with self.assertRaises(cachalot.LockLost), other.lock(self.key, HOUR, raise_on_loss=True):
-            with other:
-                pass
-            await_true("the interrupt", lambda: False)
+        with self.assertRaises(cachalot.LockLost), other.lock(self.key, HOUR):
+            other.close()
 
     def test_a_close_releases_a_lock_only_after_its_block(self):
         other = cachalot.connect(self.agent.socket)
         entered, told, stopped = (threading.Event() for _ in range(3))
 
         def work():
-            with other.lock(self.key, HOUR, raise_on_loss=True):
-                try:
-                    entered.set()
-                    await_true("the interruption", lambda: False)
-                finally:
-                    told.set()
-                    stopped.wait(PATIENCE_S)
+            with other.lock(self.key, HOUR) as held:
+                entered.set()
+                held.lost.wait(PATIENCE_S)
+                told.set()
+                stopped.wait(PATIENCE_S)
 
         worker, plain = in_background(work), other.lock("plain", HOUR)
         entered.wait(PATIENCE_S)
@@ -261,7 +255,7 @@ class Locks(ClientTest):
 
     def test_a_close_takes_over_the_renewals_of_a_block(self):
         other = cachalot.connect(self.agent.socket)
-        with self.assertLogs("cachalot", "WARNING"), other.lock(self.key, 1, renew=False):
+        with self.assertRaises(cachalot.LockLost), other.lock(self.key, 1, renew=False):
             other.close()
             self.assertRaises(cachalot.NotGrantedInTime, self.cluster.lock, self.key, wait=2)
         self.assert_becomes_free()
@@ -269,7 +263,7 @@ class Locks(ClientTest):
     def test_a_close_binds_the_remote_lock_of_a_block_to_its_connection(self):
         cluster = cachalot.testing.Cluster()
         agent = cluster._driver().agent
-        with self.assertLogs("cachalot", "WARNING"), cluster.lock(self.key, HOUR):
+        with self.assertRaises(cachalot.LockLost), cluster.lock(self.key, HOUR):
             with unittest.mock.patch.object(agent, "send", wraps=agent.send) as send:
                 cluster.close()
             bodies = [each["body"] for call in send.call_args_list for each in call.args[0]]
@@ -677,7 +671,7 @@ class Processes(ClientTest):
         self.cluster.lock(self.key, wait=1).release()
 
     def test_a_child_uses_the_client_and_leaves_the_parents_lock_alone(self):
-        errors = self.run_program(
+        self.run_program(
             """
             with cluster.lock(key) as held:
                 cluster.members()
@@ -688,7 +682,6 @@ class Processes(ClientTest):
             """,
             "0 None True\n",
         )
-        self.assertIn("lost before its block ended (closed)", errors)
 
     def test_locks_are_released_after_the_exit_handlers(self):
         errors = self.run_program(
@@ -701,8 +694,8 @@ class Processes(ClientTest):
         )
         self.assertEqual((errors, self.last_event()), ("", "released"))
 
-    def test_an_open_block_does_not_interrupt_the_exit(self):
-        errors = self.run_program("held = cluster.lock(key, 3600, raise_on_loss=True).__enter__()")
+    def test_an_open_block_does_not_delay_the_exit(self):
+        errors = self.run_program("held = cluster.lock(key, 3600).__enter__()")
         self.assertEqual((errors, self.last_event()), ("", "released"))
 
     def test_locks_are_released_at_the_end_of_a_worker_process(self):

@@ -61,7 +61,7 @@ class DrainTest(AgentTest):
     def test_holders_are_not_disturbed(self):
         on_loss = mock.Mock()
         with self.assertNoLogs("cachalot"):
-            with self.cluster.lock(self.key, 3, raise_on_loss=True, on_loss=on_loss) as held:
+            with self.cluster.lock(self.key, 3, on_loss=on_loss) as held:
                 draining = self.begin_drain()
                 lease = held._handle._lease
                 deadline = lease.valid_until
@@ -75,10 +75,11 @@ class DrainTest(AgentTest):
         self.assertEqual(self.other.locks(self.key), [])
 
     def test_a_real_loss_is_told(self):
-        with self.assertLogs("cachalot"), self.cluster.lock(self.key) as held:
-            draining = self.begin_drain()
-            self.other.revoke(self.key, "enough")
-            self.assertTrue(held.lost.wait(PATIENCE_S))
+        with self.assertLogs("cachalot"), self.assertRaises(cachalot.LockLost):
+            with self.cluster.lock(self.key) as held:
+                draining = self.begin_drain()
+                self.other.revoke(self.key, "enough")
+                self.assertTrue(held.lost.wait(PATIENCE_S))
         self.assertEqual(draining.result(PATIENCE_S), [])
 
     def test_anchors_and_minimum_holds_do_not_count(self):

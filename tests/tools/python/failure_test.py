@@ -28,18 +28,18 @@ class DriverTest(AgentTest):
     def fail_with(self, error: BaseException) -> None:
         self.driver.post(mock.Mock(side_effect=error))
 
-    def test_a_block_is_interrupted_and_its_lock_does_not_pass_on(self) -> None:
+    def test_a_block_fails_and_its_lock_does_not_pass_on(self) -> None:
         with self.assertRaisesRegex(cachalot.LockLost, "thread has failed"):
-            with self.cluster.lock(self.key, 3600, raise_on_loss=True) as held:
+            with self.cluster.lock(self.key, 3600) as held:
                 self.fail_with(MemoryError())
-                await_true("the interrupt", lambda: False)
+                held.lost.wait(PATIENCE_S)
         self.assertEqual(held.remaining, 0)
         await_true("the log", lambda: self.log.called)
         self.assertIs(self.log.call_args.args[0].exc_info[0], MemoryError)
         self.other.verify(self.key, held.token)
 
-    def test_a_block_that_has_released_its_lock_is_not_interrupted(self) -> None:
-        with self.cluster.lock(self.key, 3600, raise_on_loss=True) as held:
+    def test_a_block_that_has_released_its_lock_does_not_fail(self) -> None:
+        with self.cluster.lock(self.key, 3600) as held:
             held.release()
             self.fail_with(MemoryError())
             await_true("the log", lambda: self.log.called)

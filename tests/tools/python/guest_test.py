@@ -11,11 +11,20 @@ import unittest
 from tests.released.survey import PATIENCE_S, Agent, await_true
 
 PRELUDE = """
-import os, subprocess, sys, time
+import contextlib, os, subprocess, sys, time
 
 def join(**options):
     import cachalot
     return cachalot.Member("127.0.0.1:0", os.environ["SEED"], session_ttl=600, **options)
+
+@contextlib.contextmanager
+def loss():
+    import cachalot
+    try:
+        yield
+    except cachalot.LockLost:
+        return
+    sys.exit("the block has succeeded")
 
 def revoke(key):
     words = [os.environ["CACHALOT_PROGRAM"], "release", key, "--force", "--reason", "test"]
@@ -49,7 +58,7 @@ class GuestTest(unittest.TestCase):
         await_true("its departure", lambda: len(self.agent.ask("members")["members"]) == 1)
 
     def test_a_member_leaves_at_exit(self):
-        said = self.run_program('member = join(); held = member.lock("k", raise_on_loss=True)')
+        said = self.run_program('member = join(); held = member.lock("k")')
         self.assertEqual(said, "")
         self.assert_has_left()
 
@@ -106,11 +115,11 @@ class GuestTest(unittest.TestCase):
         )
         self.assertEqual(self.agent.run("try", "k").returncode, 1)
 
-    def test_the_close_of_a_member_does_not_interrupt_its_caller(self):
+    def test_the_close_of_a_member_keeps_the_lock_of_its_caller(self):
         self.run_program(
             """
             member = join()
-            with member.lock("k", 600, raise_on_loss=True) as held:
+            with member.lock("k", 600) as held:
                 member.close()
                 words = [os.environ["CACHALOT_PROGRAM"], "try", "k"]
                 print(held.remaining, subprocess.run(words, capture_output=True).returncode)
@@ -126,14 +135,12 @@ class GuestTest(unittest.TestCase):
             is_held = threading.Event()
             def work():
                 try:
-                    with member.lock("k", 600, raise_on_loss=True):
-                        try:
-                            is_held.set()
-                            while True:
-                                time.sleep(0.01)
-                        finally:
-                            words = [os.environ["CACHALOT_PROGRAM"], "try", "k"]
-                            print(subprocess.run(words, capture_output=True).returncode)
+                    with member.lock("k", 600) as held:
+                        is_held.set()
+                        while held.remaining:
+                            time.sleep(0.01)
+                        words = [os.environ["CACHALOT_PROGRAM"], "try", "k"]
+                        print(subprocess.run(words, capture_output=True).returncode)
                 except cachalot.LockLost as error:
                     print(error)
             with join() as member:
@@ -150,7 +157,7 @@ class GuestTest(unittest.TestCase):
             """
             import threading
             def work():
-                with member.lock(end, 1) as held:
+                with loss(), member.lock(end, 1) as held:
                     is_held.set()
                     has_ended.wait()
                     words = [os.environ["CACHALOT_PROGRAM"], "run", end, "--wait=2s", "--", "true"]
@@ -177,7 +184,7 @@ class GuestTest(unittest.TestCase):
             for end in "leave", "shutdown":
                 with join() as member:
                     signal.signal(signal.SIGTERM, lambda *_: getattr(member, end)())
-                    with member.lock(end, 600) as held:
+                    with loss(), member.lock(end, 600) as held:
                         signal.raise_signal(signal.SIGTERM)
                         member.shutdown()
                         try:
@@ -196,49 +203,33 @@ class GuestTest(unittest.TestCase):
             import cachalot, signal
             signal.signal(signal.SIGTERM, lambda *_: member.shutdown())
             for name, use in {
-                "interrupt": lambda: time.sleep(0.1),
+                "end": lambda: None,
                 "write": lambda: held.set_value("v"),
                 "renewal": lambda: held.renew(),
             }.items():
                 try:
                     with join() as member:
-                        with member.lock("k", 600, raise_on_loss=name == "interrupt") as held:
+                        with member.lock("k", 600) as held:
                             signal.raise_signal(signal.SIGTERM)
                             use()
                             print(name, "went on")
                 except cachalot.LockLost as error:
                     print(name, error)
             """,
-            "interrupt left\nwrite left\nrenewal left\n",
+            "end went on\nend left\nwrite left\nrenewal left\n",
         )
         self.assert_has_left()
 
-    def test_a_member_that_leaves_does_not_interrupt_a_block_that_has_released(self):
+    def test_a_member_that_leaves_does_not_fail_a_block_that_has_released(self):
         self.run_program(
             """
             member = join()
-            with member.lock("k", raise_on_loss=True) as held:
+            with member.lock("k") as held:
                 held.release()
                 member.leave()
             """
         )
         self.assert_has_left()
-
-    def test_the_interrupt_of_a_block_does_not_keep_a_member_that_leaves(self):
-        self.run_program(
-            """
-            import cachalot
-            member = join()
-            other = member.lock("other", 600)
-            try:
-                with member.lock("k", raise_on_loss=True):
-                    member.shutdown()
-            except cachalot.LockLost:
-                words = [os.environ["CACHALOT_PROGRAM"], "try", "other"]
-                print(subprocess.run(words, capture_output=True).returncode)
-            """,
-            "0\n",
-        )
 
     def test_a_child_of_fork_cannot_leave_within_an_inherited_block(self):
         self.run_program(
@@ -261,7 +252,7 @@ class GuestTest(unittest.TestCase):
         self.run_program(
             """
             member = join()
-            with member.lock("k", 600) as held:
+            with loss(), member.lock("k", 600) as held:
                 revoke("k")
                 while held.remaining > 0:
                     time.sleep(0.01)
@@ -274,7 +265,7 @@ class GuestTest(unittest.TestCase):
         self.run_program(
             """
             member = join(data_dir=sys.argv[1] + "/data")
-            with member.lock("k", 600):
+            with loss(), member.lock("k", 600):
                 member.leave()
             """
         )
@@ -335,7 +326,8 @@ class GuestTest(unittest.TestCase):
                 async with member.lock_async("k", 600) as held:
                     await asyncio.create_task(leave())
                     print(held.remaining)
-            asyncio.run(main())
+            with loss():
+                asyncio.run(main())
             """,
             "0\n",
         )
@@ -378,14 +370,14 @@ class GuestTest(unittest.TestCase):
             """
             member = join()
             member.lock("dropped")
-            with member.lock("revoked") as held:
+            with loss(), member.lock("revoked") as held:
                 revoke("revoked")
                 while held.remaining:
                     pass
             """
         )
         self.assertIn("'dropped' is released because its Lock object was dropped", said)
-        self.assertIn("'revoked' was lost before its block ended (revoked)", said)
+        self.assertIn("lock_lost", said)
 
     def test_a_loss_is_logged_within_its_block_and_a_member_has_no_event_for_it(self):
         self.run_program(
@@ -394,7 +386,7 @@ class GuestTest(unittest.TestCase):
             records = queue.Queue()
             logging.getLogger("cachalot").addHandler(logging.handlers.QueueHandler(records))
             member = join()
-            with member.lock("k", 600) as held:
+            with loss(), member.lock("k", 600) as held:
                 revoke("k")
                 while records.get().cachalot_event != "lock_lost":
                     pass

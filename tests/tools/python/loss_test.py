@@ -11,7 +11,6 @@ from unittest import mock
 
 import cachalot
 import cachalot.testing
-from cachalot import _aside, _watch
 from tests.released.survey import PATIENCE_S, await_true
 from tests.tools.python.agents import AgentTest, in_background
 
@@ -23,7 +22,7 @@ class LossTest(AgentTest):
 
     def check_loss(self, cause, lose=lambda: None, **options):
         told = queue.Queue()
-        with self.assertLogs("cachalot", "WARNING") as logs:
+        with self.assertLogs("cachalot", "WARNING") as logs, self.assertRaises(cachalot.LockLost):
             with self.cluster.lock(self.key, on_loss=told.put, **options) as held:
                 waiter = in_background(held.lost.wait)
                 lose()
@@ -51,19 +50,12 @@ class LossTest(AgentTest):
         self.cluster = self.enterContext(cachalot.testing.Cluster())
         self.check_loss("(stolen)", lambda: self.cluster.lose(self.key, "stolen"))
 
-    def test_a_loss_that_interrupts_is_logged_by_the_end_of_its_block(self):
+    def test_a_loss_is_logged_by_the_end_of_its_block(self):
         with self.assertLogs("cachalot") as logs, self.assertRaises(cachalot.LockLost):
-            with self.cluster.lock(self.key, raise_on_loss=True):
-                in_background(self.cluster.revoke, self.key, "enough")
-                await_true("the interrupt", lambda: False)
+            with self.cluster.lock(self.key) as held:
+                self.cluster.revoke(self.key, "enough")
+                held.lost.wait(PATIENCE_S)
         self.assertIn("is lost", logs.output[0])
-
-    def test_a_thread_of_the_log_gets_no_interrupt_of_its_creator(self):
-        for _ in range(100):
-            has_run = threading.Event()
-            _aside.Aside().run(has_run.set)
-            _watch._raise_in(threading.get_ident(), None)
-            self.assertTrue(has_run.wait(PATIENCE_S))
 
     def test_a_close_sets_the_event_and_a_release_does_not(self):
         with self.assertNoLogs("cachalot"):
@@ -79,10 +71,10 @@ class LossTest(AgentTest):
                 waiting = asyncio.ensure_future(held.lost)
                 self.assertFalse(await held.lost.wait_async(0.01))
                 self.cluster.revoke(self.key, "enough")
-                return await asyncio.wait_for(waiting, PATIENCE_S / 2)
+                self.assertTrue(await asyncio.wait_for(waiting, PATIENCE_S / 2))
 
-        with self.assertLogs("cachalot"):
-            self.assertTrue(asyncio.run(main()))
+        with self.assertLogs("cachalot"), self.assertRaises(cachalot.LockLost):
+            asyncio.run(main())
 
     def test_a_blocked_log_or_callback_delays_nothing(self):
         may_go_on = threading.Event()
@@ -116,21 +108,6 @@ class LossTest(AgentTest):
             print(gevent.spawn(logging.warning, "stopping").get())
             """,
             "None\n",
-        )
-
-    def test_another_module_declares_the_function_that_interrupts(self):
-        self.run_program(
-            """
-            import cachalot.testing, ctypes
-            ctypes.pythonapi.PyThreadState_SetAsyncExc.argtypes = [ctypes.c_long, ctypes.py_object]
-            cluster = cachalot.testing.Cluster()
-            try:
-                with cluster.lock(key, raise_on_loss=True):
-                    cluster.lose(key)
-            except cachalot.LockLost as error:
-                print(error)
-            """,
-            "expired\n",
         )
 
 

@@ -10,7 +10,7 @@ from cachalot._chooser import Peer, ignore
 from cachalot._holder import Holder
 from cachalot._lease import Terms
 from cachalot._wire import Json, Reply
-from tests.released.survey import PATIENCE_S, await_true
+from tests.released.survey import PATIENCE_S
 from tests.tools.python.agents import AgentTest
 
 HELLO = {"id": "1", "name": "n", "cluster": "c", "cluster_name": "c", "ready": True, "scopes": [""]}
@@ -103,9 +103,9 @@ class ClientTest(AgentTest):
                 await client.election("async", ttl=1).campaign(hold_at_most=2),
             ]
 
-        @cluster.locked("decorated", 1, hold_at_most=2, raise_on_loss=True)
+        @cluster.locked("decorated", 1, hold_at_most=2)
         def hang() -> None:
-            await_true("the interrupt", lambda: False)
+            cachalot.current_lock().lost.wait(PATIENCE_S)
 
         locks = asyncio.run(take()) + [
             cluster.lock("plain", 2, hold_at_most=2),

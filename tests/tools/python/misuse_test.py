@@ -5,49 +5,66 @@ import asyncio
 import base64
 import concurrent.futures
 import contextlib
-import functools
-import io
-import logging
 import os
 import pickle
 import signal
-import socket
-import socketserver
-import threading
-import time
 import unittest
-import unittest.mock
-import weakref
 
 import cachalot
 import cachalot.testing
 from tests.released.survey import PATIENCE_S, await_true, free_address, output_of
-from tests.tools.python.agents import PROGRAM, Agent, AgentTest, in_background
+from tests.tools.python.agents import PROGRAM, Agent, AgentTest
 
 
 class Blocks(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(cachalot.testing.Cluster())
 
-    def test_a_block_that_outlasts_its_thread_or_task_is_warned_of_a_loss(self):
-        def enter(stack):
-            stack.enter_context(self.cluster.lock("thread", raise_on_loss=True))
-
+    def test_a_block_that_outlasts_its_task_is_warned_of_a_loss(self):
         async def body(said):
             async with contextlib.AsyncExitStack() as stack:
-                helper = threading.Thread(target=enter, args=(stack,))
-                helper.start()
-                helper.join(PATIENCE_S)
                 lock = self.cluster.lock_async("task", raise_on_loss=True)
                 await asyncio.gather(stack.enter_async_context(lock))
-                for key in ("thread", "task"):
-                    self.cluster.revoke(key, "enough")
+                self.cluster.revoke("task", "enough")
                 await asyncio.to_thread(await_true, "two warnings", lambda: len(said.output) > 1)
 
         with self.assertLogs("cachalot", "WARNING") as said, self.assertRaises(cachalot.LockLost):
             asyncio.run(body(said))
-        for entrant in ("thread", "task"):
-            self.assertIn(f"the {entrant} that entered it has ended", "".join(said.output))
+        self.assertIn("the task that entered it has ended", "".join(said.output))
+
+    def test_no_form_of_block_succeeds_after_its_loss(self):
+        def block():
+            with self.cluster.lock("k"):
+                self.cluster.lose("k")
+
+        async def block_async():
+            async with self.cluster.lock_async("k"):
+                self.cluster.lose("k")
+
+        async def lose_async():
+            self.cluster.lose("k")
+
+        def campaign():
+            election = self.cluster.election("boss")
+            with election.campaign():
+                self.cluster.lose(election.key)
+
+        locked = self.cluster.locked("k")
+        forms = [block, campaign, locked(lambda: self.cluster.lose("k"))]
+        forms += [lambda: asyncio.run(block_async()), lambda: asyncio.run(locked(lose_async)())]
+        for form in forms:
+            self.assertRaisesRegex(cachalot.LockLost, "expired", form)
+
+    def test_a_block_cannot_exit_with_success_after_its_loss(self):
+        for code, error in (None, cachalot.LockLost), (0, cachalot.LockLost), (3, SystemExit):
+            with self.assertRaises(error), self.cluster.lock("k"):
+                self.cluster.lose("k")
+                raise SystemExit(code)
+
+    def test_the_error_of_a_block_outranks_its_loss(self):
+        with self.assertRaises(ZeroDivisionError), self.cluster.lock("k"):
+            self.cluster.lose("k")
+            raise ZeroDivisionError()
 
     def test_a_lock_serves_one_block(self):
         with self.cluster.lock("k") as held:
@@ -185,130 +202,13 @@ class Blocks(unittest.TestCase):
         self.assertTrue(f"{refusal.exception}{loss.exception}".isprintable())
 
 
-class Wrapper:
-    def __init__(self, inner):
-        self.inner = inner
-
-    def __enter__(self):
-        with contextlib.ExitStack() as stack:
-            stack.enter_context(self.inner)
-            self.stack = stack.pop_all()
-
-    def __exit__(self, *error):
-        return self.stack.__exit__(*error)
-
-
 class Interrupts(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(cachalot.testing.Cluster())
 
-    def lock(self):
-        return self.cluster.lock("k", raise_on_loss=True)
-
-    def hold(self):
-        with self.lock():
-            yield
-
     async def hold_async(self):
         async with self.cluster.lock_async("k", raise_on_loss=True):
             yield
-
-    def lose(self):
-        self.cluster.lose("k")
-        time.sleep(0)
-        # The end of the block could replace an exception.
-        self.addCleanup(self.fail, "the block goes on")
-
-    def call_that_fails_after_the_loss(self):
-        """A call into C, so that the interrupt is still pending when its block ends."""
-        near, far = socket.socketpair()
-        self.addCleanup(near.close)
-
-        def lose():
-            with far:
-                far.recv(1)
-                self.cluster.lose("k")
-
-        threading.Thread(target=lose, daemon=True).start()
-        return functools.partial(near.sendall, bytes(1 << 24))
-
-    def test_an_interrupt_at_the_end_of_a_block_harms_no_later_block(self):
-        with self.assertRaises(cachalot.LockLost), self.lock() as held:
-            self.call_that_fails_after_the_loss()()
-        with self.cluster.lock("later"):
-            self.assertEqual(held.remaining, 0)
-
-    def test_an_interrupt_at_the_end_of_an_inner_block_releases_its_lock(self):
-        with self.assertRaises(cachalot.LockLost), self.lock(), self.cluster.lock("row") as row:
-            self.call_that_fails_after_the_loss()()
-        self.assertEqual(row.remaining, 0)
-        self.cluster.lock("row", wait=0).release()
-
-    def test_an_interrupt_at_the_end_of_a_wrapper_harms_no_later_block(self):
-        with self.assertRaises(cachalot.LockLost), Wrapper(self.lock()):
-            self.call_that_fails_after_the_loss()()
-        with self.cluster.lock("later"):
-            pass
-
-    def test_a_block_that_catches_the_interrupt_keeps_its_inner_lock(self):
-        with self.assertRaises(cachalot.LockLost), self.lock(), self.cluster.lock("row") as row:
-            self.assertRaises(cachalot.LockLost, self.lose)
-            self.assertTrue(hasattr(row, "__exit__"))
-            left = row.remaining
-        self.assertGreater(left, 0)
-
-    def test_an_interrupt_that_logging_drops_comes_again(self):
-        handler = logging.StreamHandler(unittest.mock.Mock(write=lambda _: self.lose()))
-        logger, steps = logging.Logger("rows"), []
-        logger.addHandler(handler)
-        with contextlib.redirect_stderr(io.StringIO()), self.assertRaises(cachalot.LockLost):
-            with self.lock():
-                logger.error("row")
-                steps.append("after the loss")
-        self.assertEqual(steps, [])
-        self.assertTrue(in_background(lambda: handler.lock.acquire(False)).result(PATIENCE_S))
-        handler.createLock()
-
-    def test_an_interrupt_that_ends_a_finalizer_comes_again(self):
-        class Row:
-            def __del__(row):
-                self.lose()
-
-        def step():
-            steps.append("after the loss")
-
-        steps = []
-        for drop in Row, lambda: weakref.finalize(set(), self.lose):
-            with contextlib.redirect_stderr(io.StringIO()), self.assertRaises(cachalot.LockLost):
-                with self.lock():
-                    drop()
-                    step()
-        self.assertEqual(steps, [])
-
-    def test_an_interrupt_that_the_program_catches_comes_once(self):
-        def dropped():
-            try:
-                self.lose()
-            except Exception:
-                logging.Logger("rows", logging.CRITICAL).exception("lost")
-
-        def returned():
-            try:
-                self.lose()
-            except cachalot.LockLost as error:
-                return error
-
-        def suppressed():
-            with contextlib.suppress(cachalot.LockLost):
-                self.lose()
-
-        cleaned = []
-        for catch in dropped, returned, suppressed:
-            with self.assertRaises(cachalot.LockLost), self.lock():
-                catch()
-                time.sleep(0)
-                cleaned.append(catch)
-        self.assertEqual(cleaned, [dropped, returned, suppressed])
 
     def test_a_signal_at_the_end_of_a_block_releases_its_lock(self):
         former = signal.signal(signal.SIGUSR2, signal.default_int_handler)
@@ -320,216 +220,22 @@ class Interrupts(unittest.TestCase):
         self.cluster.lock("k", wait=0).release()
 
     def test_an_exit_that_is_only_looked_up_releases_nothing(self):
-        with self.assertRaises(cachalot.LockLost), self.lock():
-            self.assertRaises(cachalot.LockLost, self.lose)
-            row = self.cluster.lock("row")
-            method = row.__exit__
-            row.__enter__()
-            del method
-            left = row.remaining
-            row.__exit__(None, None, None)
-        self.assertGreater(left, 0)
+        row = self.cluster.lock("row")
+        method = row.__exit__
+        row.__enter__()
+        del method
+        self.assertGreater(row.remaining, 0)
 
-    def test_an_interrupt_that_an_event_loop_stores_comes_again(self):
-        async def side():
-            try:
-                self.lose()
-            finally:
-                await asyncio.sleep(0)
-
-        async def main(start):
-            loop, kept = asyncio.get_running_loop(), []
-            loop.set_exception_handler(lambda _, context: kept.append(context))
-            kept.append(start(loop))
-            for _ in range(100 * PATIENCE_S):
-                await asyncio.sleep(0.01)
-            self.addCleanup(self.fail, "the loop goes on")
-
-        for start in lambda loop: loop.create_task(side()), lambda loop: loop.call_soon(self.lose):
-            with self.assertRaises(cachalot.LockLost), self.lock():
-                asyncio.run(main(start))
-
-    def test_an_interrupt_that_a_server_reports_comes_again(self):
-        server = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), lambda *_: self.lose()))
-        self.enterContext(socket.create_connection(server.server_address))
-        watchdog = threading.Timer(PATIENCE_S, server.shutdown)
-        watchdog.start()
-        self.addCleanup(watchdog.cancel)
-        start = time.monotonic()
-        with contextlib.redirect_stderr(io.StringIO()), self.assertRaises(cachalot.LockLost):
-            with self.lock():
-                server.serve_forever(0.01)
-        self.assertLess(time.monotonic() - start, PATIENCE_S / 2)
-
-    def test_an_interrupt_that_a_task_passes_on_comes_once(self):
-        async def side():
-            self.lose()
-
-        async def grouped():
-            async with asyncio.TaskGroup() as group:
-                group.create_task(side())
-
-        async def main(work):
-            with contextlib.suppress(Exception):
-                await asyncio.create_task(work())
-            await asyncio.sleep(0.3)
-            cleaned.append(work)
-
-        cleaned = []
-        for work in side, grouped:
-            with self.assertRaises(cachalot.LockLost), self.lock():
-                asyncio.run(main(work))
-        self.assertEqual(cleaned, [side, grouped])
-
-    def test_an_interrupt_leaves_no_handler_of_the_log_locked(self):
-        def is_free():
-            return handler.lock.acquire(False) and not handler.lock.release()
-
-        handler, around = logging.Handler(), logging.Handler()
-        self.addCleanup(vars(handler).pop, "acquire")
-        handler.acquire = lambda: (handler.lock.acquire(), self.lose())
-        # Python 3.13 no longer calls acquire(), and reaches this.
-        handler.emit = lambda _: self.lose()
-        with around.lock, self.assertRaises(cachalot.LockLost), self.lock():
-            handler.handle(logging.makeLogRecord({}))
-        self.assertTrue(in_background(is_free).result(PATIENCE_S))
-        with self.assertRaises(cachalot.LockLost), self.lock():
-            with contextlib.suppress(cachalot.LockLost):
-                handler.handle(logging.makeLogRecord({}))
-            was_free = in_background(is_free).result(PATIENCE_S)
-        self.assertTrue(was_free)
-
-    def test_a_block_behind_context_managers_is_interrupted(self):
-        managed = contextlib.contextmanager(self.hold)
-
-        def wrapped():
-            with Wrapper(managed()):
-                self.lose()
-
-        def stacked():
-            with contextlib.ExitStack() as stack:
-                (lambda: stack.enter_context(managed()))()
-                self.lose()
-
-        def stacked_later():
-            stack = contextlib.ExitStack()
-            with stack:
-                stack.enter_context(self.lock())
-                self.lose()
-
-        for block in (wrapped, stacked, stacked_later, managed()(self.lose)):
-            with self.subTest(block.__name__):
-                self.assertRaises(cachalot.LockLost, block)
-
-    def test_a_block_is_interrupted_however_it_was_entered(self):
-        class Mutex:
-            def acquire(mutex):
-                mutex.held = self.lock().__enter__()
-
-            def __enter__(mutex):
-                mutex.acquire()
-
-            def __exit__(mutex, *error):
-                return mutex.held.__exit__(*error)
-
-        def wrapped():
-            with Mutex():
-                self.lose()
-
-        def by_hand():
-            mutex = Mutex()
-            mutex.acquire()
-            try:
-                self.lose()
-            finally:
-                mutex.__exit__(None, None, None)
-
-        def by_attribute():
-            self.stack = contextlib.ExitStack()
-            with self.stack:
-                self.stack.enter_context(self.lock())
-                self.lose()
-
-        def by_closing():
-            with contextlib.closing(contextlib.ExitStack()) as stack:
-                stack.enter_context(self.lock())
-                self.lose()
-
-        def in_generator():
-            def steps():
-                with self.lock():
-                    yield
-                    self.lose()
-
-            list(steps())
-
-        def in_consumer():
-            with contextlib.closing(self.hold()) as steps:
-                for _ in steps:
-                    self.lose()
-
-        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
-        for block in (wrapped, by_hand, by_attribute, by_closing, in_generator, in_consumer):
-            with self.subTest(block.__name__):
-                self.assertRaises(cachalot.LockLost, block)
-                self.assertRaises(cachalot.LockLost, pool.submit(block).result, PATIENCE_S)
-
-    def test_a_block_is_interrupted_whatever_its_options(self):
-        def expire(**options):
-            with self.cluster.lock("k", 0.2, raise_on_loss=True, **options):
-                await_true("the interruption", lambda: False)
-
-        def revoke(**options):
-            with self.cluster.lock("k", raise_on_loss=True, **options):
+    def test_a_thread_is_not_interrupted_and_is_told_so(self):
+        steps = []
+        with self.assertLogs("cachalot") as logs, self.assertRaises(cachalot.LockLost):
+            with self.cluster.lock("k", raise_on_loss=True) as held:
                 self.cluster.revoke("k", "enough")
-                await_true("the interruption", lambda: False)
-
-        for options in {"renew": False}, {"must_progress": True}:
-            self.assertRaisesRegex(cachalot.LockLost, "expired", expire, **options)
-        for options in {"renew": False}, {"hold_at_least": 3600}, {"permits": 2}, {"also": "b"}:
-            self.assertRaisesRegex(cachalot.LockLost, "enough", revoke, **options)
-
-    def test_a_block_that_outlasts_its_thread_harms_no_later_thread(self):
-        steps = self.hold()
-        first = threading.Thread(target=next, args=[steps])
-        first.start()
-        first.join(PATIENCE_S)
-        # The C library gives a new thread the identifier of the last one that has ended.
-        await_true("its end", lambda: not os.path.exists(f"/proc/self/task/{first.native_id}"))
-        in_background(lambda: (self.cluster.lose("k"), time.sleep(0))).result(PATIENCE_S)
-        self.assertRaises(cachalot.LockLost, next, steps)
-
-    def test_a_block_that_changes_its_thread_harms_no_other_work(self):
-        def by_generator():
-            steps = self.hold()
-            next(steps)
-            return lambda: next(steps)
-
-        def by_hand(manager):
-            manager.__enter__()
-            return lambda: manager.__exit__(None, None, None)
-
-        def by_stack():
-            with contextlib.ExitStack() as stack:
-                stack.enter_context(self.lock())
-                return stack.pop_all().close
-
-        def other_work():
-            with self.cluster.lock("other"):
-                time.sleep(0)
-
-        first = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
-        managed = contextlib.contextmanager(self.hold)
-        by_manager = [lambda: by_hand(self.lock()), lambda: by_hand(managed())]
-        for begin in (by_generator, by_stack, *by_manager):
-            with self.assertLogs("cachalot", "WARNING") as logs:
-                end = first.submit(begin).result(PATIENCE_S)
-                first.submit(other_work).result(PATIENCE_S)
-            self.assertIn("at the end of the block", logs.output[0])
-            self.cluster.lose("k")
-            first.submit(other_work).result(PATIENCE_S)
-            self.assertRaises(cachalot.LockLost, end)
-            first.submit(other_work).result(PATIENCE_S)
+                held.lost.wait(PATIENCE_S)
+                await_true("the log of the loss", lambda: len(logs.output) > 1)
+                steps.append("after the loss")
+        self.assertEqual(steps, ["after the loss"])
+        self.assertIn("interrupts only asyncio and gevent", logs.output[0])
 
     def test_the_task_that_entered_a_block_is_cancelled(self):
         managed = contextlib.asynccontextmanager(self.hold_async)
@@ -609,20 +315,6 @@ class Processes(AgentTest):
             "0\n",
         )
 
-    def test_an_interrupt_does_not_hang_a_profiled_thread(self):
-        self.run_program(
-            """
-            import cachalot.testing, contextlib, faulthandler
-            faulthandler.dump_traceback_later(20, exit=True)
-            double = cachalot.testing.Cluster()
-            with contextlib.suppress(cachalot.LockLost), double.lock(key, raise_on_loss=True):
-                double.lose(key)
-            sys.setprofile(lambda *event: None)
-            (lambda: print("ended"))()
-            """,
-            "ended\n",
-        )
-
     def test_a_move_does_not_prolong_a_lock(self):
         def holder():
             return self.agent.ask("locks", "--prefix", self.key)["locks"][0]
@@ -672,7 +364,7 @@ class OtherSystems(AgentTest):
                 import cachalot.testing
                 assert not hasattr(time, "CLOCK_BOOTTIME")
                 for each in (cluster, cachalot.testing.Cluster()):
-                    with each.lock(key, raise_on_loss=True) as held:
+                    with each.lock(key) as held:
                         held.renew()
                         print(0 < held.remaining <= 30)
                 """,

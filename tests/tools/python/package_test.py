@@ -135,12 +135,12 @@ class TestCluster(unittest.TestCase):
             self.assertGreater(successor.token, held.token)
         self.assertRaisesRegex(cachalot.Error, "not held", self.cluster.lose, "k")
 
-    def test_a_loss_interrupts_every_holder(self):
+    def test_a_loss_fails_every_holder(self):
         def hold(action):
             with self.assertRaisesRegex(cachalot.LockLost, "expired"):
-                with self.cluster.lock("k", mode="shared", raise_on_loss=True):
+                with self.cluster.lock("k", mode="shared") as held:
                     action()
-                    await_true("the interruption", lambda: False)
+                    held.lost.wait(PATIENCE_S)
 
         entered = []
         other = in_background(hold, lambda: entered.append(True))

@@ -25,7 +25,6 @@ import ctypes
 import logging
 import os
 import sys
-import threading
 from types import TracebackType
 from typing import TYPE_CHECKING, Iterable, Optional, Sequence, Type, Union
 
@@ -239,8 +238,6 @@ class Member(Locker):
         # In a child of fork(), the library refuses the call.
         if self._life.pid == os.getpid() and not self._life.end_blocks():
             handle.gives_up_place = gives_up_place
-            del handle  # The traceback of the interrupt would keep the member from leaving.
-            self._life.interrupt_caller()
         elif gives_up_place:
             _library.check(_library.C.cachalot_member_leave(handle))
         else:
@@ -260,7 +257,8 @@ class Member(Locker):
 
 
 class Lock:
-    """A lock that this process was granted. Released at the end of a `with`."""
+    """A lock that this process was granted. The end of a `with` releases it, and raises LockLost
+    if it was lost before."""
 
     def __init__(
         self,
@@ -287,8 +285,6 @@ class Lock:
         # An interrupt may have ended __init__(), and then the call.
         if getattr(self, "_is_released", True):
             return
-        if self._watch is not None:
-            self._watch.on_lock_dropped()
         if self._member._is_open and self.remaining > 0:
             _library.logger.warning(
                 "the lock %r is released because its Lock object was dropped; "
@@ -307,14 +303,11 @@ class Lock:
         except IndexError:
             raise Error("a Lock serves one block, and this one has been entered") from None
         self._handle.enter_block(self._watch)
-        try:
-            if self._watch is not None:
-                self._watch.begin(lambda: 1 if self._is_released else self.remaining)
-            if self._is_lost():
-                raise LockLost()
-        except LockLost:
+        if self._is_lost():
             self._end_block(None)
-            raise LockLost(self._loss_reason()) from None
+            raise LockLost(self._loss_reason())
+        if self._watch is not None:
+            self._watch.begin(lambda: 1 if self._is_released else self.remaining)
         return self
 
     @_exit.guarded
@@ -324,15 +317,12 @@ class Lock:
         error: Optional[BaseException],
         trace: Optional[TracebackType],
     ) -> None:
-        try:
-            loss = self._end_block(error)
-            if not self._handle.yields and _watch.uses_gevent():
-                sys.modules["gevent"].get_hub().threadpool.apply(self._release_after_block)
-            else:
-                self._release_after_block()
-            self._exit_guard = None
-        finally:
-            _watch.remind_of_loss()
+        loss = self._end_block(error)
+        if not self._handle.yields and _watch.uses_gevent():
+            sys.modules["gevent"].get_hub().threadpool.apply(self._release_after_block)
+        else:
+            self._release_after_block()
+        self._exit_guard = None
         if loss is not None:
             raise loss
 
@@ -370,26 +360,21 @@ class Lock:
             return None
         reason = self._loss_reason()
         self._handle.end_use()
-        is_logged = self._handle.await_loss_log()
-        if self._watch is None or isinstance(error, GeneratorExit):
-            if not is_logged:
-                _library.logger.warning(
-                    "the lock %r was lost before its block ended (%s); another client "
-                    "may have held it meanwhile",
-                    self.key,
-                    reason,
-                )
-            return None
+        self._handle.await_loss_log()
         if isinstance(error, LockLost) and not error.args:
             error.args = (reason,)
-        is_ours = self._watch.take_back_cancellation() and not isinstance(error, Exception)
-        return LockLost(reason) if error is None or is_ours else None
+        is_cancelled = self._watch is not None and self._watch.take_back_cancellation()
+        is_ours = is_cancelled and not isinstance(error, (Exception, GeneratorExit))
+        # The program's own close keeps the lock, so a handler of SIGTERM may close and exit.
+        exits_well = isinstance(error, SystemExit) and not error.code
+        is_success = error is None or (exits_well and reason not in ("closed", "left"))
+        return LockLost(reason) if is_success or is_ours else None
 
     def _finish_exit(self) -> None:
-        """Does the work of an __exit__() that LockLost or a signal has interrupted."""
+        """Does the work of an __exit__() that a signal has interrupted."""
         if not self._entries:
             with contextlib.suppress(Error):
-                self._end_block(LockLost())
+                self._end_block(None)
                 self._release_after_block()
 
     def _release_after_block(self) -> None:
@@ -399,7 +384,7 @@ class Lock:
         except (LockLost, OutcomeUnknown, Unavailable) as problem:
             # The block has ended, and the lock with its lease, if not before.
             if not problem.args:
-                # The loss of an outer lock: this one may not be released yet.
+                # A greenlet has lost an outer lock: this one may not be released yet.
                 with contextlib.suppress(Error):
                     self._handle.release()
 

@@ -27,6 +27,6 @@ class Aside:
                 self._loop.run_callback_threadsafe(sys.modules["gevent"].spawn, function)
                 return
         try:
-            _unpatched.start_thread_and_wait(function)
+            _unpatched.start_thread(function, ())
         except RuntimeError:  # The process is at its limit of threads, or exits.
             function()

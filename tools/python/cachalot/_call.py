@@ -180,7 +180,7 @@ class Grant(abc.ABC):
 
     @abc.abstractmethod
     def enter_block(self, watch: Optional[_watch.Watch]) -> None:
-        """Until leave_block(), the end of its member or client does not release it."""
+        """The calling thread works under it until leave_block()."""
 
     @abc.abstractmethod
     def leave_block(self) -> None:
@@ -189,9 +189,8 @@ class Grant(abc.ABC):
     def lost(self) -> Signal:
         raise Error("`lost` needs cachalot.connect(); with a member, check `remaining`")
 
-    def await_loss_log(self) -> bool:
-        """Waits briefly until the loss is in the log. False: the caller has to log it."""
-        return False
+    def await_loss_log(self) -> None:
+        """Waits briefly until the loss is in the log."""
 
     def detach(self, ttl_ms: int) -> str:
         raise Error("detach() needs cachalot.connect(); a member's locks end with it")

@@ -427,9 +427,7 @@ class Driver:
 
         self._dials[dial] = link
         try:
-            _unpatched.start_thread_and_wait(
-                lambda: self.post(functools.partial(finish, dial.run()))
-            )
+            _unpatched.start_thread(lambda: self.post(functools.partial(finish, dial.run())), ())
         except RuntimeError as error:
             self.commands.append(functools.partial(finish, OSError(str(error))))
 

@@ -1,6 +1,6 @@
 """Ends a block whose __exit__() was itself interrupted.
 
-If a block ends with a call into C, a pending interrupt can arrive before the first statement
+If a block ends with a call into C, a pending signal can raise before the first statement
 of __exit__(), where no `try` covers it. But a `with` looks __exit__ up before it calls
 __enter__(), and drops the result when the block is left, which a weak reference reports.
 A wrapper may drop it while the block runs, so the block has ended only if it was also called.
@@ -9,12 +9,10 @@ A wrapper may drop it while the block runs, so the block has ended only if it wa
 from __future__ import annotations
 
 import functools
-import sys
 import weakref
 from typing import Any, Callable, Optional, TypeVar, cast
 
 import cachalot
-from cachalot import _watch
 
 F = TypeVar("F", bound=Callable[..., None])
 
@@ -43,6 +41,5 @@ class _Guarded:
 
 
 def _on_dropped(lock: cachalot.Lock, counted: Any, guard: object) -> None:
-    # Python 3.10 can also be interrupted just before the call.
-    if counted.cache_info().misses or (sys.version_info < (3, 11) and _watch.is_interrupted()):
+    if counted.cache_info().misses:
         lock._finish_exit()

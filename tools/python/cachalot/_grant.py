@@ -321,13 +321,12 @@ class ClientGrant(Grant):
         assert job.lost is not None
         return job.lost
 
-    def await_loss_log(self) -> bool:
+    def await_loss_log(self) -> None:
         if self._loss == CLOSING:
-            return False
+            return
         logged = Future()
         self._driver.post(functools.partial(self._driver.losses.flush, logged))
         self._driver.wait(logged, _losses.LOG_PATIENCE)
-        return True
 
     def value(self, number: int) -> bytes:
         values = self._lease.values

@@ -102,12 +102,9 @@ class Locker:
         owner: a label that others see. A Client's default is HOST:PID, or none
             with `delay`.
         renew: whether the lock is kept until it is released.
-        raise_on_loss: in a `with`, LockLost is raised in the middle of the
-            block when the lock is lost: at the next step of Python code, not
-            while C code runs or waits. To tell it, the member waits for the
-            interpreter's lock: not for programs in which one call keeps that
-            for seconds. A task of asyncio is cancelled at its next `await`,
-            and the `with` turns that into LockLost.
+        raise_on_loss: a loss cancels the task of asyncio that is within the
+            lock's `with`, or raises LockLost in its greenlet. A thread is not
+            interrupted. With or without it, the end of the block raises LockLost.
         cancel: ends the wait when it is set.
         mode: "shared" lets others hold the lock who also say so: for those that
             only read what it protects.

@@ -94,9 +94,9 @@ class MemberAttempt(Attempt):
         self._member = member
         self._key = request.keys[0]
         # The member's thread waits for the interpreter's lock to make this
-        # call, and renews nothing meanwhile. An event loop polls instead.
+        # call, and renews nothing meanwhile. Only a task of asyncio needs it.
         on_change = _library.ON_CHANGE(0)
-        if watch and not _watch.uses_gevent():
+        if watch and _watch.current_task() is not None:
             on_change = _library.ON_CHANGE(watch.on_change)
         self._options = _library.LockOptions(
             ttl_ms=request.ttl_ms,

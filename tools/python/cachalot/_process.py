@@ -42,10 +42,6 @@ class Block(NamedTuple):
     # The member renews the lock for as long as this refers to it, even if it is closed.
     member: Optional[MemberHandle]
 
-    def is_held(self) -> bool:
-        validity = self.validity()
-        return validity is not None and validity() > 0
-
 
 def _sleep(seconds: float) -> None:
     threading.Event().wait(seconds)  # Tests replace time.sleep().
@@ -121,18 +117,11 @@ class Life:
         self.close(leaves_later=can_wait)
         return False
 
-    def interrupt_caller(self) -> None:
-        """The caller may be a signal handler, whose interrupted block knows nothing of the end."""
-        watches = [block.watch for block in self.blocks.copy().values() if block.is_held()]
-        _watch.tell_of_loss([each for each in watches if each and not each.is_lost])
-
     def _tell(self, blocks: Iterable[Block]) -> None:
-        """The caller knows of the end, so its own thread is not interrupted."""
         for block in blocks:
             self.is_ending = True
-            watch = block.watch
-            if watch is not None and not watch.is_lost and not watch.interrupts_this_thread:
-                watch.on_loss()
+            if block.watch is not None:
+                block.watch.on_loss()
 
     def end_at_exit(self) -> None:
         # A daemon thread works on until the process ends, so its lock must not pass on yet.
@@ -196,7 +185,6 @@ class _Process:
         setattr(threading, "_shutdown", join_and_end)
 
     def end(self) -> None:
-        _watch.end_interrupts()
         for reference in self._guests.copy():
             if (guest := reference()) is not None:
                 guest.end_at_exit()

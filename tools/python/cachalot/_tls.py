@@ -14,7 +14,7 @@ from cachalot._connection import Connection, Untrusted
 from cachalot._errors import Error
 from cachalot._revocation import is_signed_by
 from cachalot._transport import Agent, Dial
-from cachalot._unpatched import socket, start_thread_and_wait as start_thread
+from cachalot._unpatched import socket, start_thread
 
 
 class Files(NamedTuple):
@@ -170,7 +170,7 @@ class RemoteAgent(Agent):
         if not self._is_looking_up:
             self._is_looking_up = True
             try:
-                start_thread(self._refresh)
+                start_thread(self._refresh, ())
             except (RuntimeError, MemoryError):  # No thread can be started.
                 self._is_looking_up = False
 

@@ -7,9 +7,7 @@ from __future__ import annotations
 
 import importlib
 import sys
-from typing import Any, Callable
-
-_START_PATIENCE = 1.0
+from typing import Any
 
 
 def _original(module: str, name: str) -> Any:
@@ -27,19 +25,3 @@ socket: Any = importlib.import_module("_socket")
 select = _original("select", "select")
 # Windows has none, but its select() takes any descriptor.
 poll: Any = None if sys.platform == "win32" else _original("select", "poll")
-
-
-def start_thread_and_wait(function: Callable[[], object]) -> None:
-    """For a thread that may send an interrupt next, as the driver's thread does at a loss.
-
-    Before Python 3.12, a thread that has not run yet gets the interrupts of its creator.
-    """
-    has_begun = allocate_lock()
-    has_begun.acquire()
-
-    def run() -> None:
-        has_begun.release()
-        function()
-
-    start_thread(run, ())
-    has_begun.acquire(True, _START_PATIENCE)

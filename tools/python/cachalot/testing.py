@@ -113,7 +113,8 @@ class Cluster(Client, Member):
             raise Error(f"the lock {key!r} is not held")
         for grant in grants:
             grant.lose(reason)
-        _watch.tell_of_loss([grant.watch for grant in grants if grant.watch is not None])
+            if grant.watch is not None:
+                grant.watch.on_loss()
 
     def _new_driver(self) -> Driver:
         return _FakeDriver(self._settings.timeout)
