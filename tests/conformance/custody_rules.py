@@ -107,7 +107,7 @@ def work_keeps_its_lock_after_the_close_until_it_returns(world, hold):
     held.await_all_free()
 
 
-@lock_rule("1.3", "patient-close")
+@lock_rule("1.3")
 def a_close_does_not_release_a_handle_that_is_in_use(world, hold):
     held = hold()
     closing = held.client.send("close")

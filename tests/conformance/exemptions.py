@@ -47,8 +47,6 @@ EXEMPTIONS = [Exemption(*each) for each in [
     ("endless-waits", {CPP, COMMANDS}, CONTRACT, "(In C++, a wait ends then.)"),
     ("all-causes", {CPP, COMMANDS}, CONTRACT,
      "In C++ and the commands, it describes only the agent in use."),
-    ("patient-close", {PYTHON}, CONTRACT,
-     "In Python, so does `close()` for a lock outside a `with` block."),
     ("quarterly", {COMMANDS}, CONTRACT, "renews twice a second"),
     ("backlog", {CPP, COMMANDS}, CONTRACT, "C++ and the commands leave that to the agent"),
     ("key-limit", {CPP, COMMANDS}, CONTRACT,

@@ -231,7 +231,7 @@ class Locks(ClientTest):
         with self.assertRaises(cachalot.LockLost), other.lock(self.key, HOUR):
             other.close()
 
-    def test_a_close_releases_a_lock_only_after_its_block(self):
+    def test_a_close_frees_no_lock_before_its_holder_has_ended(self):
         other = cachalot.connect(self.agent.socket)
         entered, told, stopped = (threading.Event() for _ in range(3))
 
@@ -246,7 +246,10 @@ class Locks(ClientTest):
         entered.wait(PATIENCE_S)
         other.close()
         self.assertTrue(told.wait(PATIENCE_S))
-        self.assertEqual((plain.remaining, self.cluster.locks("plain")), (0, []))
+        self.assertEqual(plain.remaining, 0)
+        self.cluster.verify("plain", plain.token)
+        self.assertRaisesRegex(cachalot.LockLost, "closed", plain.release)
+        self.cluster.lock("plain", wait=PATIENCE_S).release()
         self.assertRaises(cachalot.AlreadyHeld, self.cluster.lock, self.key, wait=0)
         stopped.set()
         self.assertRaisesRegex(cachalot.LockLost, "closed", worker.result, PATIENCE_S)
@@ -259,6 +262,12 @@ class Locks(ClientTest):
             other.close()
             self.assertRaises(cachalot.NotGrantedInTime, self.cluster.lock, self.key, wait=2)
         self.assert_becomes_free()
+
+    def test_a_close_does_not_take_over_the_renewals_of_a_plain_lock(self):
+        with cachalot.connect(self.agent.socket) as other:
+            held = other.lock(self.key, 1, renew=False)
+        self.cluster.lock(self.key, wait=PATIENCE_S / 2).release()
+        self.assertEqual(held.remaining, 0)
 
     def test_a_close_binds_the_remote_lock_of_a_block_to_its_connection(self):
         cluster = cachalot.testing.Cluster()
@@ -739,9 +748,9 @@ class Processes(ClientTest):
             import threading
             is_held = threading.Event()
             def work():
-                with cluster.lock(key, 3600):
-                    is_held.set()
-                    time.sleep(3600)
+                held = cluster.lock(key, 3600)
+                is_held.set()
+                time.sleep(3600)
             threading.Thread(target=work, daemon=True).start()
             is_held.wait()
             """

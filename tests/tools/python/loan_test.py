@@ -94,12 +94,14 @@ class LoanTest(AgentTest):
         await_true("the notice", lambda: held.remaining == 0)
         self.assertRaisesRegex(cachalot.LockLost, "enough", held.release)
 
-    def test_a_close_releases_what_a_caller_has_acquired(self):
+    def test_a_close_keeps_what_a_caller_has_acquired(self):
         held = self.lock_directly()
         self.cluster.close()
         self.assertEqual(held.remaining, 0)
         with cachalot.connect(self.agent.socket) as other:
-            other.lock(self.key, wait=0).release()
+            other.verify(self.key, held.token)
+            self.assertRaises(cachalot.LockLost, held.release)
+            other.lock(self.key, wait=PATIENCE_S).release()
 
     def test_a_refusal_is_not_in_doubt_and_a_waiter_keeps_its_place(self):
         with cachalot.connect(self.agent.socket) as other:

@@ -150,8 +150,8 @@ def _to_adoption(
 
 
 class Client(Locker):
-    """The result of connect(). Its locks outlive a restart of their agent. They are released by
-    close(), at the end of a `with`, or at the program's exit.
+    """The result of connect(). Its locks outlive a restart of their agent. The end of its `with`
+    closes it.
 
     A child of os.fork() and a pickled copy can use the client, but inherit no lock.
     """
@@ -256,8 +256,8 @@ class Client(Locker):
         return [] if drain is None else drain.wait()
 
     def close(self) -> None:
-        """Ends all calls and releases all locks. A `with` block is told to stop, as by a loss, and
-        keeps its lock until it ends; this call does not wait for that."""
+        """Ends all calls, and tells each holder to stop, as by a loss. A lock stays held until its
+        release or the end of the process; this call does not wait for that."""
         if (driver := self._begin_close()) is not None:
             driver.close().wait(min(self._settings.timeout, _driver.CLOSE_PATIENCE))
 

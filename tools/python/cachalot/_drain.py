@@ -115,7 +115,7 @@ class Drain:
     def _look(self, caller: Optional[int], is_last: bool) -> None:
         driver, held = self._driver, self._held()
         if is_last or not (held or driver.holder.awaits_releases):
-            driver.begin_close(self._closed, keeps_all=True)
+            driver.begin_close(self._closed)
         elif held and all(driver.blocks.get(lease, 0) == caller for lease in held):
             self._waits_for_caller = True
         else:

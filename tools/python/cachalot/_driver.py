@@ -11,7 +11,6 @@ import collections
 import contextlib
 import functools
 import os
-import threading
 import weakref
 from typing import Any, Callable, Iterator, Optional, Union
 
@@ -177,27 +176,32 @@ class Driver:
             self._awaited.pop(future, None)
 
     def close(self) -> Future:
-        """Tells all holders, and releases the locks that are not in a block, except after a drain.
-        The future ends when that is done, and the thread with the last lock."""
+        """Tells all holders, and releases nothing. The future ends when no lock would outlast its
+        validity after the exit, and the thread ends with the last lock."""
         future = Future()
-        self.post(functools.partial(self.begin_close, future, keeps_all=self.is_draining))
+        self.post(functools.partial(self.begin_close, future))
         return future
 
-    def begin_close(self, future: Future, *, keeps_all: bool) -> None:
+    def begin_close(self, future: Future) -> None:
         """close() for the driver's thread."""
-        self.holder.close()
-        # A block that is entered from now on sees the loss.
         for lease in self.holder.leases.granted():
-            if lease not in self.blocks and not keeps_all:
-                self.holder.leases.release(lease)
+            # The close takes over the renewals only for a block, whose end releases the lock.
+            if not lease.terms.renews and lease not in self.blocks:
+                lease.renew_until = lease.lease_end
+        self.holder.close()
         self._closings.append(future)
 
+    def _close_and_release(self, future: Future) -> None:
+        self.begin_close(future)
+        for lease in self.holder.leases.granted():
+            self.holder.leases.release(lease)
+
     def end_at_exit(self) -> None:
-        # A daemon thread works on until the process ends, so its lock must not pass on yet.
-        is_in_use = set(self.blocks.values()) - {threading.get_ident()}
-        if self._is_running and self.end is None and not is_in_use and not self.is_inherited:
-            self.blocks.clear()
-            self.close().wait(min(self.holder.timeout, CLOSE_PATIENCE))
+        if self._is_running and self.end is None and not self.is_inherited:
+            # A daemon thread works on until the process ends, so no lock may pass on before.
+            end = self.begin_close if _process.has_other_threads() else self._close_and_release
+            self.post(functools.partial(end, closed := Future()))
+            closed.wait(min(self.holder.timeout, CLOSE_PATIENCE))
         if not self.losses.is_idle and not self.is_inherited:
             self.losses.flush(logged := Future())
             logged.wait(_losses.LOG_PATIENCE)
