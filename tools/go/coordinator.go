@@ -189,7 +189,7 @@ func (c *Coordinator) Lock(key string, duration time.Duration) error {
 
 // Held returns the lock that Lock took for key, or nil if it is no longer held.
 func (c *Coordinator) Held(key string) *HeldLock {
-	if lock := c.find(key); lock != nil && lock.err() == nil {
+	if lock := c.find(key); lock != nil && lock.Err() == nil {
 		return lock
 	}
 	return nil
@@ -256,34 +256,22 @@ func keysOf(locks []*HeldLock) (keys []string) {
 	return sorted(keys)
 }
 
-// Close ends all waits and the contexts of all locks, releases the locks, and
-// closes the connections. It returns the first error of those releases, which go
-// on after Config.Timeout.
+// Close ends all waits and the contexts of all locks, and then closes the connections.
 //
-// If the program has used a lock's Context, Err or Remaining, work may be under
-// way. That lock is released by its Release, or at the end of its validity. Close
-// waits for that for two seconds at most. If the process exits first, the agent frees
-// the lock: at once over a socket, and within a minute over TLS. An agent that stops in
-// that minute leaves the lock to its lease, so over TLS Close fails with ErrUnknown
-// if the lease outlasts the validity.
+// It frees no lock, because work may be under way. A lock passes on at its Release, or
+// at the end of its validity. Close waits for that for two seconds at most. If the
+// process exits first, the agent frees the lock: at once over a socket, and within a
+// minute over TLS. An agent that stops in that minute leaves the lock to its lease, so
+// over TLS Close fails with ErrUnknown if the lease outlasts the validity.
 //
-// The lock of Lead stays renewed until its work returns. Once Drain has been called,
-// Close releases no lock. A service should shut down with Drain.
+// The lock of Lead stays renewed until its work returns. A service should shut down
+// with Drain.
 func (c *Coordinator) Close() error {
-	var releasing []*HeldLock
 	d := c.driver
 	defer d.log.flush()
 	d.do(func() {
 		closeOnce(c.shuttingDown)
 		d.holder.Close()
-		for _, lock := range c.held {
-			if d.holder.IsDraining || lock.lease.Terms.OutlastsClose {
-				continue
-			}
-			if !lock.isWatched.Load() && lock.beginRelease("") && lock.reason == ErrReleased {
-				releasing = append(releasing, lock)
-			}
-		}
 		if inUse := c.locksInUse(); len(inUse) > 0 {
 			d.log.printf("cachalot: Close is waiting for the release of %s", quoteKeys(keysOf(inUse)))
 		}
@@ -293,11 +281,6 @@ func (c *Coordinator) Close() error {
 	}
 	if d.hasFailed() {
 		return afterPanic(false).of("close", "")
-	}
-	for _, lock := range releasing {
-		if err := lock.Release(); err != nil {
-			return err
-		}
 	}
 	d.mutex.Lock()
 	defer d.mutex.Unlock()

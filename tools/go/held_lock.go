@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"example.com/cachalot/internal/holder"
@@ -26,7 +25,6 @@ type HeldLock struct {
 	key            string
 	token          Token
 	hasMinimumHold bool
-	isWatched      atomic.Bool   // the program will learn of a loss, so Close leaves the release to it
 	released       chan struct{} // closed when result is final
 	term           *term         // nil unless Lead has taken the lock
 
@@ -99,7 +97,6 @@ func (l *HeldLock) Context() context.Context {
 	if l.term != nil {
 		return l.term
 	}
-	l.isWatched.Store(true)
 	return lockContext{l.lossContext(), l}
 }
 
@@ -135,11 +132,6 @@ func (c lockContext) Err() error {
 // matches ErrNotHeld and, if the cause is known, ErrReleased, ErrExpired or
 // ErrRevoked.
 func (l *HeldLock) Err() error {
-	l.isWatched.Store(true)
-	return l.err()
-}
-
-func (l *HeldLock) err() error {
 	_, reason := l.observe()
 	return reason
 }
@@ -147,7 +139,6 @@ func (l *HeldLock) err() error {
 // Remaining returns for how long no other client can be granted the lock. After
 // the context has ended, it is the time that is left to stop the work.
 func (l *HeldLock) Remaining() time.Duration {
-	l.isWatched.Store(true)
 	left, _ := l.observe()
 	return left
 }
@@ -225,7 +216,7 @@ func (l *HeldLock) use(ctx context.Context, prepare func(onDone holder.Handler) 
 		return nil
 	})
 	if err != nil && err.Reason == ErrNotHeld {
-		if reason := l.err(); reason != nil {
+		if reason := l.Err(); reason != nil {
 			err.Reason, err.Detail = reason, ""
 		}
 	}
@@ -241,7 +232,7 @@ func (l *HeldLock) Renew(ctx context.Context, ttl time.Duration) error {
 			return l.coordinator.driver.holder.Renew(l.lease, ttl, onDone)
 		})
 	}
-	if reason := l.err(); err == nil && reason != nil {
+	if reason := l.Err(); err == nil && reason != nil {
 		err = &Error{Reason: reason}
 	}
 	return err.of("renew", l.key)
@@ -290,7 +281,7 @@ func (l *HeldLock) HandOver(heir string) (bool, error) {
 func (l *HeldLock) release(heir string) (bool, *Error) {
 	d := l.coordinator.driver
 	if d.hasFailed() {
-		return false, &Error{Reason: l.err()}
+		return false, &Error{Reason: l.Err()}
 	}
 	d.post(func() { l.beginRelease(heir) })
 	select {
@@ -301,7 +292,7 @@ func (l *HeldLock) release(heir string) (bool, *Error) {
 		}
 	}
 	if l.result == nil {
-		return false, &Error{Reason: l.err()}
+		return false, &Error{Reason: l.Err()}
 	}
 	if !l.result.IsOK() {
 		return false, toError(l.result)

@@ -96,34 +96,27 @@ func TestAWaitEnds(t *testing.T) {
 
 		must(t, holder.Close())
 		expectError(t, lock.Err(), cachalot.ErrReleased)
+		must(t, lock.Release())
 		must(t, c.local(t, 0).Lock("job", time.Minute))
 	})
 }
 
-func TestACloseLeavesTheReleaseToTheWorkThatWatchesALock(t *testing.T) {
+func TestACloseLeavesTheReleaseToTheHolder(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1)
 	client, other := c.local(t, 0), c.local(t, 0)
-	watched := map[string]*cachalot.HeldLock{}
-	for key, watch := range map[string]func(*cachalot.HeldLock){
-		"context":   func(lock *cachalot.HeldLock) { lock.Context() },
-		"err":       func(lock *cachalot.HeldLock) { must(t, lock.Err()) },
-		"remaining": func(lock *cachalot.HeldLock) { lock.Remaining() },
-	} {
-		watched[key] = acquire(t, client, key, time.Hour, nil)
-		watch(watched[key])
-	}
-	forgotten := acquire(t, client, "forgotten", 4*time.Second, nil).Context()
+	lock := acquire(t, client, "handle", time.Hour, nil)
+	acquire(t, client, "forgotten", 4*time.Second, nil)
 	must(t, client.Lock("plain", time.Hour))
-	must(t, client.Renew("plain", time.Hour))
 	must(t, client.Close())
-	receive(t, forgotten.Done())
-	must(t, other.Lock("plain", time.Minute))
-	for key, lock := range watched {
-		expectError(t, lock.Err(), cachalot.ErrReleased)
-		expect(t, lock.Remaining() > 0, true)
+	expectError(t, lock.Err(), cachalot.ErrReleased)
+	expect(t, lock.Remaining() > 0, true)
+	for key, release := range map[string]func() error{
+		"handle": lock.Release,
+		"plain":  func() error { return client.Release("plain") },
+	} {
 		expectError(t, other.Lock(key, time.Minute), cachalot.ErrHeld)
-		must(t, lock.Release())
+		must(t, release())
 		must(t, other.Lock(key, time.Minute))
 	}
 	acquire(t, other, "forgotten", time.Minute, nil)
@@ -133,10 +126,10 @@ func TestACloseReportsALockWhoseLeaseOutlastsItsValidity(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1)
 	served, unserved := c.connect(t, true, 0), c.connect(t, true, 0)
-	acquire(t, served, "first", time.Hour, nil).Context()
-	acquire(t, unserved, "second", time.Hour, nil).Context()
+	acquire(t, served, "first", time.Hour, nil)
+	acquire(t, unserved, "second", time.Hour, nil)
 	brief := c.connect(t, true, 0)
-	acquire(t, brief, "brief", 10*time.Second, nil).Context()
+	acquire(t, brief, "brief", 10*time.Second, nil)
 	must(t, brief.Close())
 	err := served.Close()
 	expectError(t, err, cachalot.ErrUnavailable, cachalot.ErrUnknown)

@@ -99,7 +99,6 @@ func TestEachLossIsLoggedOnceWhenItHappens(t *testing.T) {
 	expectError(t, limited.Release(), cachalot.ErrExpired)
 
 	must(t, acquire(t, d.Coordinator, "released", time.Hour, nil).Release())
-	acquire(t, d.Coordinator, "released by Close", time.Hour, nil)
 	must(t, d.Close())
 	expect(t, d.log.count(), 3)
 }
@@ -136,19 +135,16 @@ func TestLoseAndCloseReturnAfterTheirLines(t *testing.T) {
 	must(t, d.Revoke(bounded(t), "revoked", 0, "enough"))
 	must(t, d.Close())
 	expectError(t, lock.Err(), cachalot.ErrRevoked)
-	expect(t, d.log.count(`"revoked"`), 1)
+	expect(t, d.log.count(`lost the lock "revoked"`), 1)
 }
 
 func TestACloseLogsTheLocksForWhichItWaits(t *testing.T) {
 	d := newDouble(t)
-	watched := acquire(t, d.Coordinator, "watched", time.Hour, nil)
-	watched.Context()
-	acquire(t, d.Coordinator, "plain", time.Hour, nil)
+	lock := acquire(t, d.Coordinator, "job", time.Hour, nil)
 	closed := inBackground(d.Close)
-	d.log.await(t, "Close is waiting", `"watched"`)
-	must(t, watched.Release())
+	d.log.await(t, "Close is waiting", `"job"`)
+	must(t, lock.Release())
 	must(t, receive(t, closed))
-	expect(t, d.log.count("plain"), 0)
 }
 
 func TestALogThatBlocksDelaysNoRenewal(t *testing.T) {
