@@ -73,8 +73,10 @@ class ReadModifyWrite(ServiceTest):
     def is_accepted(self, process):
         process.send_signal(signal.SIGCONT)
         errors = process.communicate(timeout=PATIENCE_S)[1]
-        self.assertTrue(process.returncode == 0 or b"a later holder" in errors, errors)
-        return process.returncode == 0
+        is_refused = b"a later holder" in errors
+        # A block that has outlasted its lock fails at its end, after the store has taken the write.
+        self.assertTrue(process.returncode == 0 or is_refused or b"LockLost" in errors, errors)
+        return not is_refused
 
     def test_no_deposit_is_lost(self):
         # The first wakes between the read and the write of the second, or before its read.

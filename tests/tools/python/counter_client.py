@@ -18,7 +18,9 @@ import cachalot
 TTL = 3
 WORKERS = 2
 HOLD_MAX = 0.1
-OUTAGES = (cachalot.NotGrantedInTime, cachalot.Unavailable, cachalot.OutcomeUnknown)
+OUTAGES = (
+    cachalot.LockLost, cachalot.NotGrantedInTime, cachalot.OutcomeUnknown, cachalot.Unavailable
+)
 
 
 def now_ns():
