@@ -12,7 +12,7 @@ namespace {
 
 // How many grants the memory is ahead of the last token, so that it is seldom
 // saved. At least half are for grants that are under way when the power fails.
-constexpr uint64_t kGrantsAhead = uint64_t{1} << 18;
+constexpr uint64_t kGrantsSavedAhead = uint64_t{1} << 18;
 // Members come and go more often than their addresses need to be saved.
 constexpr absl::Duration PeersInterval() { return absl::Seconds(5); }
 
@@ -22,8 +22,8 @@ uint64_t TokensAhead(const NodeCore& core, const TokenClock& clock,
                      uint64_t heard) {
   const uint64_t step = core.table().token_step();
   return std::clamp(clock.wall - std::min(heard, clock.wall),
-                    kGrantsAhead * TokenCounter::kDenseStep,
-                    kGrantsAhead * step);
+                    kGrantsSavedAhead * TokenCounter::kDenseStep,
+                    kGrantsSavedAhead * step);
 }
 
 void RecallPredecessors(const Memory& memory, NodeCore& core) {

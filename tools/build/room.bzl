@@ -1,8 +1,9 @@
-"""A folder as one library that is compiled in one or a few translation units."""
+"""A folder as one library, whose sources are compiled in one translation unit."""
 
 load("//tests/lint:tidy.bzl", "new_files", "tidy_test")
 load("//tests/mutation:folders.bzl", "check_is_mutated")
 load(":levels.bzl", "level_of")
+load(":units.bzl", "full_label", "objects_only", "unit_of")
 
 # Every room may use these. //tests/purity limits them for engine/ and sim/.
 ABSEIL = ["@com_google_absl//absl/" + name for name in [
@@ -48,17 +49,19 @@ def _join(name, srcs):
     )
     return name + ".cc"
 
-def _joined(name, srcs, units):
-    """Divides the sources among `units` generated files, and returns their names."""
-    if len(srcs) < 2:
-        return srcs
-    return [
-        _join(
-            "%s_unit%d" % (name, unit + 1),
-            srcs[unit * len(srcs) // units:(unit + 1) * len(srcs) // units],
-        )
-        for unit in range(units)
-    ]
+def _shared_unit(name, rooms, level, visibility):
+    """Compiles the sources of `rooms` together, for NAME_objects."""
+    native.cc_library(
+        name = name + "_unit",
+        srcs = [_join(name + "_rooms", [room + "_srcs" for room in rooms])],
+        copts = ["$(PRECOMPILED)"],
+        linkstatic = True,
+        tags = ["manual"],
+        toolchains = [level],
+        visibility = ["//visibility:private"],
+        deps = [level] + [room + "_includes" for room in rooms],
+    )
+    objects_only(name = name + "_objects", library = name + "_unit", tags = ["manual"], visibility = visibility)
 
 def joined_tests(name, parts):
     """A library that compiles rooms of tests as one unit, and lints them in one run.
@@ -84,7 +87,7 @@ def joined_tests(name, parts):
     )
     tidy_test(name, [part + "_new" for part in parts])
 
-def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = False, deps = [], copts = [], linkopts = [], **kwargs):
+def room(name, srcs = None, hdrs = None, exclude = [], is_part = False, deps = [], copts = [], linkopts = [], **kwargs):
     """A cc_library whose sources are compiled together, and the test that lints its new files.
 
     Args:
@@ -92,7 +95,6 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
       srcs: its .cc files; by default all in the folder that are not tests.
       hdrs: its headers; by default all in the folder.
       exclude: patterns of files that the defaults leave out.
-      units: the number of translation units that the sources are divided into.
       is_part: whether joined_tests() compiles and lints the sources instead.
       deps: what its files include, besides Abseil.
       copts: as for cc_library.
@@ -109,30 +111,42 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
 
     # For the public headers and for mutants, which are copies of these files.
     native.exports_files(native.glob(["*.cc", "*.h"]))
+    top = package.partition("/")[0]
     for suffix, files in [("_srcs", srcs), ("_new", new_files(srcs + hdrs))]:
         native.filegroup(
             name = name + suffix,
             srcs = files,
             tags = ["manual"],
-            visibility = ["//tests:__subpackages__"],
+            visibility = ["//%s:__subpackages__" % user for user in _USERS[top]],
         )
-    top = native.package_name().partition("/")[0]
     kwargs.setdefault("visibility", ["//%s:__subpackages__" % user for user in _USERS[top]])
     kwargs.setdefault("testonly", top == "tests")
     level = level_of(name + "_level", [package])
-    sources = {
-        "//tools/build:separate_sources": srcs,
-        "//conditions:default": [] if is_part else _joined(name, srcs, units),
-    }
+    unit = unit_of(full_label(":" + name))
+    if unit:
+        # What the unit needs to compile this room's sources.
+        native.cc_library(
+            name = name + "_includes",
+            hdrs = hdrs,
+            tags = ["manual"],
+            visibility = kwargs["visibility"],
+            deps = ABSEIL + [full_label(dep) + "_includes" if full_label(dep) in unit else dep for dep in deps],
+        )
+    if unit and unit[-1] == full_label(":" + name):
+        _shared_unit(name, unit, level, kwargs["visibility"])
+    joined = [] if unit or is_part else srcs if len(srcs) < 2 else [_join(name + "_unit1", srcs)]
     native.cc_library(
         name = name,
-        srcs = select(sources),
+        srcs = select({"//tools/build:separate_sources": srcs, "//conditions:default": joined}),
         hdrs = hdrs,
         copts = ["$(PRECOMPILED)"] + copts,
         linkopts = linkopts,
         linkstatic = True,
         toolchains = [level],
-        deps = ABSEIL + [level] + deps,
+        deps = ABSEIL + deps + select({
+            "//tools/build:separate_sources": [level],
+            "//conditions:default": [unit[-1] + "_objects"] if unit else [level],
+        }),
         **kwargs
     )
     if not is_part:

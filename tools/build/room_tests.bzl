@@ -28,7 +28,6 @@ def room_tests(
         srcs = None,
         exclude = [],
         helpers = [],
-        units = 1,
         main = "//tests/runner:main",
         deps = [],
         data = [],
@@ -45,7 +44,6 @@ def room_tests(
       srcs: the test files; by default all *_test.cc in the folder.
       exclude: patterns of test files that the default leaves out.
       helpers: other .cc and .h files that only these tests use.
-      units: the number of translation units.
       main: the library with main(), or None if the sources define it.
       deps: what the files include, besides Abseil and GoogleTest.
       data: what the tests read or run.
@@ -59,7 +57,6 @@ def room_tests(
         name = name + "_body",
         srcs = [file for file in helpers if file.endswith(".cc")] + srcs,
         hdrs = [file for file in helpers if not file.endswith(".cc")],
-        units = units,
         is_part = program != name,
         deps = deps + ["@com_google_googletest//:gtest", "//tests/runner"] + ([main] if main else []),
         data = data,
