@@ -1,4 +1,4 @@
-"""How each room is optimized. See README.md."""
+"""How each room is optimized; for a shared unit, its last room counts. See README.md."""
 
 def _below(top, folders):
     return [top + "/" + folder for folder in folders.split(" ")]
@@ -15,11 +15,9 @@ _REQUEST_PATH = _below("engine", "agent base client consensus core holder locks 
 # Its JSON parser is a sixth of an agent's work for a client of the HTTP API.
 _INLINED = "tools/agent/http"
 
-# Nothing throws or catches below these folders.
-_PURE = ["engine", "sim", "tests/engine", "tests/scenarios", "tests/sim"]
-
-# These share the inline functions of nlohmann/json with rooms that catch.
-_WITH_JSON = ["sim/clients", "sim/report", "tests/sim/report"]
+# Tests that neither throw nor catch, and have no JSON. Without exceptions they
+# compile a tenth faster; the product would gain only 2%.
+_PURE_TESTS = ["tests/engine"]
 
 # Inlines position-independent code as that of a program is inlined. Mutants
 # need the default: see tests/mutants/mutant.bzl.
@@ -43,8 +41,6 @@ LEVELS = {
     "common": ["-Og"],
     "hot": ["-O1"],
     "test": ["-Og"],
-    "pure_common": ["-Og", "-fno-exceptions"],
-    "pure_hot": ["-O1", "-fno-exceptions"],
     "pure_test": ["-Og", "-fno-exceptions"],
     # With -c opt.
     "release_rare": _RELEASE + ["-Og"],
@@ -60,8 +56,9 @@ def _is_below(package, folders):
     return any([(package + "/").startswith(folder + "/") for folder in folders])
 
 def _default_level(package):
-    level = "test" if _is_below(package, ["tests"]) else "hot" if package in _SIMULATED_STEP else "common"
-    return "pure_" + level if _is_below(package, _PURE) and not _is_below(package, _WITH_JSON) else level
+    if _is_below(package, ["tests"]):
+        return "pure_test" if _is_below(package, _PURE_TESTS) else "test"
+    return "hot" if package in _SIMULATED_STEP else "common"
 
 def _release_level(package):
     if _is_below(package, ["tests"]):
