@@ -3,6 +3,7 @@ package cachalot
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"example.com/cachalot/internal/holder"
@@ -36,7 +37,8 @@ type LeadOptions struct {
 //   - The leadership is lost, or only a third of its latest confirmation is left.
 //     Lead then logs the error of work, and campaigns again.
 //
-// If work returns before that, Lead returns its result. Lead also returns the error
+// If work returns before that, Lead returns its result, unless that matches
+// ErrUnavailable: then Lead logs it, and campaigns again. Lead also returns the error
 // of a campaign that no retry can cure, which matches ErrInvalid or ErrDenied.
 //
 // If work has not returned when the validity is about to end, Lead ends the
@@ -62,29 +64,38 @@ func (e *Election) Lead(ctx context.Context, work func(ctx context.Context, lock
 		})
 		switch {
 		case problem == nil:
-			if isFinal, err := newTerm(ctx, lock, settings.OnOverrun).run(work); isFinal {
+			isFinal, err := newTerm(ctx, lock, settings.OnOverrun).run(work)
+			if isFinal {
 				return err
+			}
+			if err != nil {
+				c.pauseCampaign(ctx, fmt.Errorf("cachalot: the work for %q failed in an outage: %w", e.key, err))
 			}
 		case c.mustStopLeading(ctx):
 		case problem.Reason == ErrInvalid, problem.Reason == ErrDenied, c.driver.hasFailed():
 			return problem.of("lead", e.key)
 		default:
-			c.driver.log.printf("%v; campaigning again in %v", problem.of("lead", e.key), campaignPause)
-			select {
-			case <-time.After(campaignPause):
-			case <-ctx.Done():
-			case <-c.shuttingDown:
-			}
+			c.pauseCampaign(ctx, problem.of("lead", e.key))
 		}
 	}
 	return nil
+}
+
+func (c *Coordinator) pauseCampaign(ctx context.Context, cause error) {
+	c.driver.log.printf("%v; campaigning again in %v", cause, campaignPause)
+	select {
+	case <-time.After(campaignPause):
+	case <-ctx.Done():
+	case <-c.shuttingDown:
+	}
 }
 
 func (c *Coordinator) mustStopLeading(ctx context.Context) bool {
 	return ctx.Err() != nil || isClosed(c.shuttingDown)
 }
 
-// run calls work and then resigns. Unless isFinal, Lead must campaign again.
+// run calls work and then resigns. Unless isFinal, Lead must campaign again, and
+// err is the outage that has failed the work, if there was one.
 func (t *term) run(work func(context.Context, *HeldLock) error) (isFinal bool, err error) {
 	defer t.resign() // also after a panic or runtime.Goexit
 	go t.watch()
@@ -99,7 +110,7 @@ func (t *term) run(work func(context.Context, *HeldLock) error) (isFinal bool, e
 		}
 		return true, err
 	case status.trouble == "":
-		return true, err
+		return !errors.Is(err, ErrUnavailable), err
 	}
 	if err != nil && !errors.Is(err, context.Canceled) {
 		c.driver.log.printf("cachalot: the work for %q failed: %v", t.lock.key, err.Error())

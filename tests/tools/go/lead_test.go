@@ -83,6 +83,16 @@ func TestLeadResignsAndReturnsTheResultOfItsWork(t *testing.T) {
 	expect(t, d.log.count(), 0)
 }
 
+func TestAnOutageThatFailsACallOfTheWorkDoesNotEndLead(t *testing.T) {
+	d := newDouble(t)
+	c := lead(t, d.Coordinator, time.Minute)
+	first := receive(t, c.terms)
+	c.finish <- fmt.Errorf("step: %w", &cachalot.Error{Op: "verify", Reason: cachalot.ErrUnavailable})
+	d.log.await(t, "step: cachalot: verify: unavailable", "campaigning again")
+	expect(t, receive(t, c.terms).lock.Token() > first.lock.Token(), true)
+	must(t, c.end(t, nil))
+}
+
 func TestAnAcquireThatADrainRefusesIsNoErrorOfTheWork(t *testing.T) {
 	d := newDouble(t)
 	c := lead(t, d.Coordinator, time.Minute)

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { chmodSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { connect, LockLostError } from "cachalot";
+import { CachalotError, connect, LockLostError } from "cachalot";
 import { Cluster } from "cachalot/testing";
 import { Core } from "./node_modules/cachalot/dist/core/core.js";
 import { aborted, check, gate, never, relay } from "./support.mjs";
@@ -33,6 +33,16 @@ check("an error that retrying cannot cure ends lead", async ({ a }) => {
   chmodSync(dirname(link.path), 0o777);
   await assert.rejects(connect({ agents: link.path }).lead("bad", {}, never),
     { code: "configuration" });
+});
+
+check("an outage that fails a call of the work does not end lead", async ({ a, log }) => {
+  const cause = new CachalotError("unavailable", "no leader");
+  const errors = [new CachalotError("unknown", "no answer"), new Error("step", { cause })];
+  await a.lead("outage", {}, () => {
+    if (errors.length > 0) throw errors.pop();
+  });
+  assert.equal(errors.length, 0);
+  await log.until(/failed in an outage.*no answer/);
 });
 
 const ENDINGS = {

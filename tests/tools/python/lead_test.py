@@ -79,6 +79,24 @@ class WithDouble(unittest.TestCase):
         self.shutdown.set()
         self.assertIs(leading.exception(PATIENCE_S), work.error)
 
+    def test_an_outage_that_fails_a_call_of_the_work_does_not_end_the_call(self):
+        wrapped = RuntimeError("the step has failed")
+        wrapped.__cause__ = cachalot.Unavailable("no leader")
+        errors = [cachalot.OutcomeUnknown("no answer"), wrapped]
+
+        def work(held, stop):
+            if errors:
+                raise errors.pop()
+
+        async def work_async(held, stop):
+            work(held, stop)
+
+        with self.assertLogs("cachalot") as logs:
+            self.election.lead(work)
+            errors.append(cachalot.Unavailable("no leader"))
+            asyncio.run(self.election.lead_async(work_async))
+        self.assertEqual(["campaigns again" in line for line in logs.output], [True] * 3)
+
     def test_a_cancelled_call_of_the_work_is_no_error_at_a_shutdown(self):
         def work(held, stop):
             self.shutdown.set()

@@ -13,7 +13,10 @@ import { Watchdog } from "./watchdog.js";
 
 const RETRY_PAUSE_MS = 500;
 const INCURABLE: ErrorCode[] = ["invalid", "refused", "configuration", "closed"];
+const OUTAGES: ErrorCode[] = ["unavailable", "unknown", "leaving"];
 
+/** What `lead` does after a term. */
+type Next = "finish" | "campaign" | "pause";
 type Work = (leadership: Leadership, stop: AbortSignal) => unknown;
 
 /** Campaigns and runs the work, term after term. */
@@ -49,11 +52,14 @@ class Candidate {
       if (!lease) continue;
       const hold = new Hold(this.session, lease, this.claim);
       this.session.scope(lease);
+      let next: Next;
       try {
-        if (await this.serve(hold, new Term(this.session, lease, this.shutdown, reaction))) break;
+        next = await this.serve(hold, new Term(this.session, lease, this.shutdown, reaction));
       } finally {
         await this.session.release(lease);
       }
+      if (next === "finish") break;
+      if (next === "pause") await pause(RETRY_PAUSE_MS, this.shutdown);
     }
   }
 
@@ -71,8 +77,8 @@ class Candidate {
     }
   }
 
-  /** Runs the work for one term. Returns whether `lead` is finished. */
-  private async serve(hold: Hold, term: Term): Promise<boolean> {
+  /** Runs the work for one term. */
+  private async serve(hold: Hold, term: Term): Promise<Next> {
     const { claim: { key }, shutdown, work } = this;
     const { stop } = term;
     let failure: { error: unknown } | undefined;
@@ -87,14 +93,25 @@ class Candidate {
       throw new TypeError("the work returned a generator, whose body would run without the "
         + "leadership; pass an async function");
     }
+    if (!shutdown.aborted && !reason && isOutage(failure?.error)) {
+      warn(`the work for "${key}" failed in an outage, and lead() campaigns again: `
+        + String(failure?.error));
+      return "pause";
+    }
     if (shutdown.aborted || !reason) {
       if (failure) throw failure.error;
-      return true;
+      return "finish";
     }
     if (failure) warn(`the work for "${key}" failed as its term ended: ${String(failure.error)}`);
     warn(`the work for "${key}" has stopped, and lead() campaigns again: ${reason.message}`);
-    return false;
+    return "campaign";
   }
+}
+
+/** Whether this client has reported an outage, also as the cause of the work's own error. */
+function isOutage(error: unknown): boolean {
+  if (error instanceof CachalotError) return OUTAGES.includes(error.code);
+  return error instanceof Error && error.cause !== error && isOutage(error.cause);
 }
 
 /** What `throwIfAborted`, Node's own functions and this client throw at a shutdown. */

@@ -36,6 +36,13 @@ class Drainable(Protocol):
     def lock_async(self, key: Text, ttl: Duration = 30, **options: Any) -> Acquisition: ...
 
 
+def _is_outage(error: Optional[BaseException]) -> bool:
+    """Whether this package has reported an outage, also as the cause of the work's own error."""
+    if isinstance(error, (Unavailable, OutcomeUnknown)):
+        return not isinstance(error, Closed)
+    return error is not None and error.__cause__ is not error and _is_outage(error.__cause__)
+
+
 class Candidacy:
     """The decisions of one call of lead(), which threads and tasks share."""
 
@@ -76,7 +83,7 @@ class Candidacy:
             if error is not None and not isinstance(error, (Cancelled, Closed)):
                 raise error
             return False
-        if term.trouble is None:
+        if term.trouble is None and not _is_outage(error):
             if error is not None:
                 raise error
             return False
@@ -86,7 +93,7 @@ class Candidacy:
             "the leader of %r has stopped its work%s, and campaigns again: %s",
             self.key,
             "" if error is None else " with an error",
-            term.trouble,
+            term.trouble or "a call has not reached the cluster",
             exc_info=error,
         )
         return True
@@ -111,3 +118,5 @@ def lead(candidacy: Candidacy, work: Work) -> None:
             term.driver.wait(term.end(), CLOSE_PATIENCE)
         if not candidacy.goes_on_after(term, error):
             return
+        if term.trouble is None:
+            candidacy.ended.wait(RETRY_PAUSE)

@@ -63,6 +63,8 @@ async def lead(candidacy: Candidacy, work: Work) -> None:
             raise cancellation
         if not goes_on:
             return
+        if term.trouble is None:
+            await candidacy.ended.wait_async(RETRY_PAUSE)
 
 
 async def _serve(term: Term, held: cachalot.Lock, work: Work) -> Optional[Exception]:

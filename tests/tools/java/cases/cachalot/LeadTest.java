@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import cachalot.CachalotException.Reason;
+import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Clock;
 import cachalot.io.Connection;
@@ -82,6 +83,16 @@ final class LeadTest {
     assertResignsOnlyAfterTheWork(leader, term);
     assertTrue(leader.result());
     assertEquals(List.of(), log.with(KEY));
+  }
+
+  @Test
+  void anOutageThatFailsACallOfTheWorkDoesNotEndLead() throws Exception {
+    Task<Boolean> leader = lead(client, LONG);
+    Exception outage = new CachalotException(KEY, Reply.refusal("unavailable", "no leader"));
+    terms.take().end.complete(new ExecutionException(outage));
+    terms.take().end.complete(null);
+    assertFalse(leader.result());
+    assertEquals(1, log.with("failed in an outage").size());
   }
 
   @Test

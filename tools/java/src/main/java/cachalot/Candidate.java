@@ -34,6 +34,12 @@ final class Candidate<E extends Exception> {
       StopToken stop = new StopToken(lock);
       Throwable failure = serveTerm(lock, stop);
       Reply cause = stop.cause();
+      if (cause == StopToken.RETURNED && !isShuttingDown() && isOutage(failure)) {
+        Threads.log(Level.WARNING, key + ": campaigning again after the work has failed in an "
+            + "outage", failure);
+        pause();
+        continue;
+      }
       if (cause == StopToken.RETURNED || isShuttingDown()) {
         if (failure != null && (cause == StopToken.RETURNED || !isCancellation(failure))) {
           Candidate.<E>rethrow(failure);
@@ -42,6 +48,14 @@ final class Candidate<E extends Exception> {
       }
       Threads.log(Level.WARNING, key + ": campaigning again after the work has "
           + (failure == null ? "stopped: " : "failed: ") + cause.text(), failure);
+    }
+  }
+
+  private void pause() {
+    try {
+      client.shutdown.await(RETRY_PAUSE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 
@@ -58,7 +72,7 @@ final class Candidate<E extends Exception> {
             throw e;
           }
           Threads.log(Level.WARNING, "the campaign will be retried: " + e.getMessage(), null);
-          client.shutdown.await(RETRY_PAUSE);
+          pause();
         }
       }
     } catch (InterruptedException e) {
@@ -132,6 +146,14 @@ final class Candidate<E extends Exception> {
 
   private boolean isShuttingDown() {
     return client.shutdown.hasBegun() || Thread.currentThread().isInterrupted();
+  }
+
+  /** Whether this library has reported an outage, also as the cause of the work's own failure. */
+  private static boolean isOutage(Throwable failure) {
+    if (failure instanceof CachalotException error) {
+      return error.reason() == Reason.UNAVAILABLE;
+    }
+    return failure != null && isOutage(failure.getCause());
   }
 
   /** The last of these is a refused acquire, or {@link HeldLock#checkHeld} after a close. */
