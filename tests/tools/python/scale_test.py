@@ -49,7 +49,9 @@ class SharedLeases(AgentTest):
         self.assertTrue(all(0 < each.remaining <= ttl for each in locks[5:]))
         self.assertEqual(len(other.locks("key")), count - 3)
         cluster.close()
-        self.assertEqual(other.locks(), [])
+        self.assertEqual(len(other.locks("key")), count - 3)
+        locks.clear()
+        await_true("the releases", lambda: not other.locks())
         await_attached(self.agent, 0)
 
     def test_a_close_and_an_exit_free_the_attached_locks_of_daemon_threads(self):
