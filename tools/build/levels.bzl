@@ -23,7 +23,12 @@ _PURE_TESTS = ["tests/engine"]
 # need the default: see tests/mutants/mutant.bzl.
 _RELEASE = ["-fno-semantic-interposition"]
 
-_RELEASE_HOT = _RELEASE + ["-O2", "-fomit-frame-pointer", "-fno-plt", "-mstringop-strategy=libcall"]
+# Passes for loops and arithmetic. They take 15% of the time of -O2, and the
+# path of a request has little for them.
+_IDLE_PASSES = ["gcse", "ipa-vrp", "rerun-cse-after-loop", "schedule-insns2", "thread-jumps", "tree-vectorize", "tree-vrp"]
+
+_RELEASE_HOT = _RELEASE + ["-O2", "-fomit-frame-pointer", "-fno-plt", "-mstringop-strategy=libcall"] + \
+               ["-fno-" + name for name in _IDLE_PASSES]
 
 # g++ limits inlining to a share of the unit's size, which a whole room uses up
 # before its hot functions. Early inlining does not count against that share.

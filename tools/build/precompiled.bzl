@@ -35,8 +35,8 @@ def _precompiled_header_impl(ctx):
     files = []
     copts = ctx.attr.copts
     if "clang" in toolchain.compiler_executable:
-        # clang's -Og is its -O1.
-        copts = ["-O0" if copt == "-Og" else copt for copt in copts if not copt.startswith(("-m", "--param"))]
+        # The other options tune g++, and clang's -Og is its -O1.
+        copts = ["-O0" if copt == "-Og" else copt for copt in copts if copt.startswith("-O") or copt == "-fno-exceptions"]
     elif ctx.label.workspace_name:
         # The toolchain is unknown, and the program may catch what a shared inline function throws.
         copts = [copt for copt in copts if copt != "-fno-exceptions" and not copt.startswith("-m")]
