@@ -14,8 +14,8 @@ namespace {
 
 // From the lowest bit.
 constexpr std::array kFeatureNames = {
-    "fair-claims", "portable-locks", "recovery",     "custody",
-    "salvage",     "shared-grants",  "shared-leases"};
+    "fair-claims",   "portable-locks", "recovery", "custody",       "salvage",
+    "shared-grants", "shared-leases",  "resizing", "lasting-values"};
 static_assert(kAllFeatures == (1U << kFeatureNames.size()) - 1);
 
 bool IsUpgradeHeld(const NodeCore& core) {

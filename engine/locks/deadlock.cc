@@ -15,7 +15,7 @@ bool IsInTheWayOf(const Waiter& waiter, const Holder& holder) {
   const bool is_own = std::binary_search(waiter.holding.begin(),
                                          waiter.holding.end(), holder.token);
   if (is_own && demand.permits == 0) return false;
-  return !AreCompatible(holder.claim.demand, demand);
+  return !waiter.FitsBeside(holder);
 }
 
 class Search {

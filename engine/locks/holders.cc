@@ -95,27 +95,16 @@ const Holder* Holders::After(FencingToken token) const {
   return next == others_->by_token.end() ? nullptr : &next->second;
 }
 
-bool Holders::Admits(const Demand& demand) const {
+bool Holders::Admits(const Demand& demand, absl::Span<const FencingToken> own,
+                     bool is_resizable) const {
   if (empty()) return true;
-  if (others_ == nullptr || first_.claim.demand.permits != demand.permits) {
-    return AreCompatible(first_.claim.demand, demand);
-  }
-  if (demand.permits > 0) {
-    return others_->taken + demand.takes <= demand.permits;
-  }
-  return AreAllCompatible(others_->modes, demand.mode);
-}
-
-bool Holders::Admits(const Demand& demand,
-                     absl::Span<const FencingToken> own) const {
-  if (own.empty() || first_.claim.demand.permits != demand.permits) {
-    return Admits(demand);
-  }
+  const Demand& first = first_.claim.demand;
+  if (!AreOfOneKind(first, demand, is_resizable)) return false;
   std::array<uint32_t, kLockModes> modes = {};
   if (others_ != nullptr) {
     modes = others_->modes;
-  } else if (!empty()) {
-    ++modes[static_cast<size_t>(first_.claim.demand.mode)];
+  } else {
+    ++modes[static_cast<size_t>(first.mode)];
   }
   for (const FencingToken& token : own) {
     const Holder* const holder = Find(token);
@@ -123,8 +112,9 @@ bool Holders::Admits(const Demand& demand,
     if (!holder->revoke_reason.empty()) return false;
     --modes[static_cast<size_t>(holder->claim.demand.mode)];
   }
-  if (demand.permits > 0) return Admits(demand);
-  return AreAllCompatible(modes, demand.mode);
+  if (demand.permits == 0) return AreAllCompatible(modes, demand.mode);
+  const uint32_t taken = others_ == nullptr ? first.takes : others_->taken;
+  return taken + demand.takes <= demand.permits;
 }
 
 void Holders::Add(Holder&& holder) {

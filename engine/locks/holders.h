@@ -80,12 +80,11 @@ class Holders {
   // The next after `token`; after none: the first. Null if there is none.
   const Holder* After(FencingToken token) const;
 
-  // Whether `demand` can be granted beside all who hold the lock.
-  bool Admits(const Demand& demand) const;
-  // The same for a claim whose caller holds `own`. In which way it has the lock
-  // itself is not in its way, but its permits are, as everybody's. If one of
-  // them is revoked, it is not granted the lock once more.
-  bool Admits(const Demand& demand, absl::Span<const FencingToken> own) const;
+  // Whether `demand` can be granted beside all holders. The modes of the
+  // caller's `own` grants do not block it, but their permits count. If one of
+  // them is revoked, it is refused. `is_resizable`: see Acquire.
+  bool Admits(const Demand& demand, absl::Span<const FencingToken> own = {},
+              bool is_resizable = false) const;
 
   // REQUIRES: its token is above all others.
   void Add(Holder&& holder);

@@ -43,7 +43,7 @@ uint64_t BytesOf(const Claim& claim) {
 
 uint64_t BytesOf(const Waiter& waiter) {
   return BytesOf(waiter.claim) + 16 * waiter.holding.size() +
-         (waiter.keeps_turn ? 4 : 0);
+         (waiter.keeps_turn ? 4 : 0) + (waiter.is_resizable ? 4 : 0);
 }
 
 // Without its holders and waiters.
@@ -56,12 +56,11 @@ uint64_t BytesOfOthers(const Holders& holders) {
 
 }  // namespace
 
-bool Lock::AgreesWith(const Demand& demand) const {
-  if (!holders.empty()) {
-    return holders.first().claim.demand.permits == demand.permits;
-  }
-  return queue.empty() ||
-         queue.begin()->second.claim.demand.permits == demand.permits;
+bool Lock::AgreesWith(const Demand& demand, bool is_resizable) const {
+  if (holders.empty() && queue.empty()) return true;
+  const Claim& first =
+      holders.empty() ? queue.begin()->second.claim : holders.first().claim;
+  return AreOfOneKind(first.demand, demand, is_resizable);
 }
 
 bool Lock::AdmitsAtOnce(const Waiter& waiter) const {
@@ -118,8 +117,7 @@ const Waiter& Lock::LongestWaiter() const {
 
 const Holder& Lock::FirstBeside(const Waiter& waiter) const {
   const auto is_in_the_way = [&waiter](const Holder* holder) {
-    return holder != nullptr &&
-           !AreCompatible(holder->claim.demand, waiter.claim.demand) &&
+    return holder != nullptr && !waiter.FitsBeside(*holder) &&
            !std::binary_search(waiter.holding.begin(), waiter.holding.end(),
                                holder->token);
   };

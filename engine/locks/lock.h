@@ -40,6 +40,12 @@ struct Waiter {
   std::vector<FencingToken> holding;
   // It does not pass the queue although its caller has the lock already.
   bool keeps_turn = false;
+  bool is_resizable = false;  // see Acquire; only if this part asks for permits
+
+  // Whether the lock has room for it, if `holder` is the only holder.
+  bool FitsBeside(const Holder& holder) const {
+    return AreCompatible(holder.claim.demand, claim.demand, is_resizable);
+  }
 };
 
 // The last write of one holder with SetValue::is_per_holder.
@@ -113,13 +119,16 @@ struct Lock {
     return !holders.empty() || !queue.empty() || delay() != nullptr ||
            (extras != nullptr && extras->value.stays);
   }
-  // Whether those who hold it or wait say the same number of permits.
-  bool AgreesWith(const Demand& demand) const;
-  // Whether there is room for the claim beside those who hold the lock, and no
-  // delay.
+  // Whether its holders, or else its first waiter, are of the same kind.
+  bool AgreesWith(const Demand& demand, bool is_resizable) const;
+  // Whether there is room for the claim beside the holders.
+  bool HasRoomFor(const Waiter& waiter) const {
+    return holders.Admits(waiter.claim.demand, waiter.holding,
+                          waiter.is_resizable);
+  }
+  // The same, and there is no delay.
   bool Admits(const Waiter& waiter) const {
-    return delay() == nullptr &&
-           holders.Admits(waiter.claim.demand, waiter.holding);
+    return delay() == nullptr && HasRoomFor(waiter);
   }
   // Whether who waits with `ticket` is the first, and is admitted.
   bool IsReadyFor(Ticket ticket) const {

@@ -394,7 +394,8 @@ void LockTable::Do(const SetValue& command, Turn& turn) {
       limits::kAllValueBytesMax) {
     return decide(Busy(Limit::kValueBytes));
   }
-  LockValue next = {.bytes = value, .stays = command.stays && !value.empty()};
+  const bool stays = command.stays || (command.keeps_staying && old.stays);
+  LockValue next = {.bytes = value, .stays = stays && !value.empty()};
   if (command.is_per_holder) {
     locks_.NoteWrite(*lock, {writer, last_token(), command.number});
   } else {

@@ -110,6 +110,7 @@ LockTable::Parts LockTable::MakeParts(SessionSlot session,
     claim = MakeClaim(session, command, time);
     claim.part = static_cast<uint8_t>(i);
     if (i > 0) claim.demand = command.also[i - 1].demand;
+    part.waiter.is_resizable = command.is_resizable && claim.demand.permits > 0;
     if (command.holding.empty()) continue;
     part.waiter.holding = command.holding;
     part.waiter.keeps_turn =
@@ -122,17 +123,16 @@ bool LockTable::CanGrantAtOnce(const Part& part, bool is_fair) const {
   const Lock& lock = locks_[part.lock];
   if (!lock.IsInUse()) return true;
   const Claim& claim = part.waiter.claim;
-  if (!lock.AgreesWith(claim.demand)) return false;
+  if (!lock.AgreesWith(claim.demand, part.waiter.is_resizable)) return false;
   const LockDelay* const delay = lock.delay();
   if (delay == nullptr) return lock.AdmitsAtOnce(part.waiter);
   // The delay protects nothing from a caller that has the lock anyway.
   if (is_fair && lock.IsCoveredFor(part.waiter)) {
-    return lock.holders.Admits(claim.demand, part.waiter.holding);
+    return lock.HasRoomFor(part.waiter);
   }
   // Who lost the lock knows what he has left under way.
   return delay->node == sessions_[claim.session].id.node &&
-         delay->owner == claim.owner.view() &&
-         lock.holders.Admits(claim.demand, part.waiter.holding);
+         delay->owner == claim.owner.view() && lock.HasRoomFor(part.waiter);
 }
 
 std::optional<Decided> LockTable::FindRefusal(const Parts& parts,
@@ -144,7 +144,8 @@ std::optional<Decided> LockTable::FindRefusal(const Parts& parts,
     const Lock& lock = locks_[slot];
     const bool outwaits =
         command.is_fair && command.waits && !lock.IsHeldBy(waiter);
-    if (!lock.AgreesWith(waiter.claim.demand) && !outwaits) {
+    if (!lock.AgreesWith(waiter.claim.demand, waiter.is_resizable) &&
+        !outwaits) {
       return Refusal(Outcome::kInvalid, SeeObstacle(lock, waiter, time));
     }
     is_full |= lock.queue.size() >= limits::kWaitersPerLockMax;

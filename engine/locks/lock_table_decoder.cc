@@ -235,6 +235,7 @@ struct LockTableDecoder::PageRest {
   Sparse<saved::Extras> extras;
   Sparse<saved::ClaimClient> clients;
   Sparse<saved::InTurn> in_turn;
+  Sparse<saved::Resizable> resizable;
   Sparse<saved::PortableClaim> portables;
   Sparse<saved::Write> writes;
   size_t claims_read = 0;
@@ -462,8 +463,8 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
       !IsAligned(saved.other_holders()) || !IsAligned(saved.demands()) ||
       !IsAligned(saved.kept()) || !IsAligned(saved.terms()) ||
       !IsAligned(saved.extras()) || !IsAligned(saved.clients()) ||
-      !IsAligned(saved.in_turn()) || !IsAligned(saved.portables()) ||
-      !IsAligned(saved.writes())) {
+      !IsAligned(saved.in_turn()) || !IsAligned(saved.resizable()) ||
+      !IsAligned(saved.portables()) || !IsAligned(saved.writes())) {
     return Bad("locks are not aligned");
   }
   PageRest page{.places = places_,
@@ -475,6 +476,7 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
                 .extras = {saved.extras()},
                 .clients = {saved.clients()},
                 .in_turn = {saved.in_turn()},
+                .resizable = {saved.resizable()},
                 .portables = {saved.portables()},
                 .writes = {saved.writes()}};
   if (saved.texts() != nullptr) {
@@ -500,7 +502,7 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
   }
   if (!page.extras.empty() || !page.writes.empty())
     return Bad("more values than its locks have");
-  if (!page.kept.empty() || !page.in_turn.empty()) {
+  if (!page.kept.empty() || !page.in_turn.empty() || !page.resizable.empty()) {
     return Bad("more grants than its waiters hold");
   }
   return absl::OkStatus();
@@ -612,7 +614,7 @@ absl::Status LockTableDecoder::LoadHolder(LockSlot slot, Holder holder,
   const Holders& holders = table_.locks_[slot].holders;
   if (holders.Find(token) != nullptr) return Bad("a token twice");
   if (holders.After(token) != nullptr ||
-      !table_.locks_[slot].AgreesWith(taken->demand)) {
+      !table_.locks_[slot].AgreesWith(taken->demand, /*is_resizable=*/true)) {
     return Bad("holders out of order, or with other permits");
   }
   if (!NotePart(slot, *taken)) return Bad("a claim twice");
@@ -651,13 +653,14 @@ bool LockTableDecoder::CanBeHeldTogether(const Holders& holders) const {
     const Demand& demand = holder->claim.demand;
     const auto mode = static_cast<size_t>(demand.mode);
     taken += demand.takes;
+    // The earlier holders were there when this one was granted.
+    if (taken > demand.permits) return false;
     // The grants of one caller may have moved to different sessions.
     if (holder->claim.is_portable()) continue;
     ++all[mode];
     ++by_session[holder->claim.session][mode];
   }
-  const size_t permits = holders.first().claim.demand.permits;
-  if (permits > 0) return taken <= permits;
+  if (taken > 0) return true;
   return std::all_of(by_session.begin(), by_session.end(), [&](const auto& s) {
     const Modes& own = s.second;
     for (size_t a = 0; a < kLockModes; ++a) {
@@ -683,6 +686,8 @@ absl::Status LockTableDecoder::LoadQueue(LockSlot slot, size_t count,
     std::vector<FencingToken> holding = rest.TakeHolding(rest.waiters_read);
     const bool keeps_turn =
         rest.in_turn.Take(&saved::InTurn::waiter, rest.waiters_read) != nullptr;
+    const bool is_resizable = rest.resizable.Take(&saved::Resizable::waiter,
+                                                  rest.waiters_read) != nullptr;
     std::optional<Claim> claim = rest.TakeClaim(*rest.waiters->Get(
         static_cast<flatbuffers::uoffset_t>(rest.waiters_read++)));
     if (!claim.has_value()) return Bad("a waiter beyond the limits");
@@ -705,7 +710,8 @@ absl::Status LockTableDecoder::LoadQueue(LockSlot slot, size_t count,
     const Ticket ticket =
         table_.locks_.Enqueue(slot, {.claim = *std::move(claim),
                                      .holding = std::move(holding),
-                                     .keeps_turn = keeps_turn});
+                                     .keeps_turn = keeps_turn,
+                                     .is_resizable = is_resizable});
     if (has_memo) {
       memos.Put(acquire, Waiting{slot, ticket});
     } else {

@@ -138,6 +138,7 @@ class LocksEncoder {
                            static_cast<uint32_t>(waiters_.size()));
       }
       if (waiter.keeps_turn) in_turn_.emplace_back(SizeOf(waiters_));
+      if (waiter.is_resizable) resizable_.emplace_back(SizeOf(waiters_));
       waiters_.push_back(Add(waiter.claim));
     }
     if (lock.extras != nullptr) Add(*lock.extras);
@@ -170,9 +171,10 @@ class LocksEncoder {
     const auto in_turn = if_any(in_turn_);
     const auto portables = if_any(portables_);
     const auto writes = if_any(writes_);
+    const auto resizable = if_any(resizable_);
     builder.FinishSizePrefixed(saved::CreateLocks(
         builder, locks, waiters, texts, others, demands, kept, terms, extras,
-        clients, in_turn, portables, writes));
+        clients, in_turn, portables, writes, resizable));
     AppendPage(builder, bytes);
   }
 
@@ -234,6 +236,7 @@ class LocksEncoder {
   std::vector<saved::Extras> extras_;
   std::vector<saved::ClaimClient> clients_;
   std::vector<saved::InTurn> in_turn_;
+  std::vector<saved::Resizable> resizable_;
   std::vector<saved::PortableClaim> portables_;
   std::vector<saved::Write> writes_;
   uint32_t claims_ = 0;  // so far

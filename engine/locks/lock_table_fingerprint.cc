@@ -140,7 +140,8 @@ class LockTable::Hasher {
     Add(lock.queue.size());
     for (const auto& [ticket, waiter] : lock.queue) {
       Add(waiter.claim);
-      Add(waiter.holding.size() | uint64_t{waiter.keeps_turn} << 32);
+      Add(waiter.holding.size() | uint64_t{waiter.keeps_turn} << 32 |
+          uint64_t{waiter.is_resizable} << 33);
       for (const FencingToken& token : waiter.holding) Add(token);
     }
     if (lock.extras != nullptr) Add(*lock.extras);

@@ -134,18 +134,33 @@ FencingToken FindSessionFloor(const NodeCore& core) {
       std::min(core.WallClock(core.now.fast) + lead, limits::kTokenFloorMax));
 }
 
+bool AsksForPermits(const Acquire& acquire) {
+  return acquire.demand.permits > 0 ||
+         std::ranges::any_of(acquire.also, [](const KeyDemand& other) {
+           return other.demand.permits > 0;
+         });
+}
+
 // Sets the fields that the leader decides.
 void Complete(const NodeCore& core, LockCommand& command) {
+  const auto has = [&core](uint32_t feature) {
+    return (core.consensus.configuration().features & feature) != 0;
+  };
   std::visit(
-      Overloaded{[](Acquire& acquire) {
+      Overloaded{[&](Acquire& acquire) {
                    acquire.is_fair = true;
+                   acquire.is_resizable =
+                       AsksForPermits(acquire) && has(kFeatureResizing);
                    acquire.keeps_place = acquire.portable.attempt != 0;
                  },
                  [&](OpenSession& open) {
                    open.token_floor =
                        std::max(open.token_floor, FindSessionFloor(core));
                  },
-                 [](SetValue& set) { set.is_per_holder = set.number != 0; },
+                 [&](SetValue& set) {
+                   set.is_per_holder = set.number != 0;
+                   set.keeps_staying = has(kFeatureLastingValues);
+                 },
                  [&](Revoke& revoke) {
                    revoke.ends_within =
                        HasUnboundedPromises(core)

@@ -87,6 +87,9 @@ struct Acquire {
   // The leader sets this on a portable request. A retry then takes the place of
   // its earlier copy in the queue, and is refused if it names another owner.
   bool keeps_place = false;
+  // The leader sets this on a request for permits. It then shares a semaphore
+  // with claims that state another size, and its own size decides for it.
+  bool is_resizable = false;
 
   friend bool operator==(const Acquire&, const Acquire&) = default;
 };
@@ -145,6 +148,8 @@ struct SetValue {
   // `number` is compared only with those of the same Portable::holder. The
   // leader sets this on a numbered write.
   bool is_per_holder = false;
+  // The leader sets this. The value then stays if the former one did.
+  bool keeps_staying = false;
 
   friend bool operator==(const SetValue&, const SetValue&) = default;
 };

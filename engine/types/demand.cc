@@ -68,10 +68,11 @@ bool Demand::IsValid() const {
   return mode == LockMode::kExclusive && takes > 0 && takes <= permits;
 }
 
-bool AreCompatible(const Demand& a, const Demand& b) {
-  if (a.permits != b.permits) return false;
-  return a.permits == 0 ? AreCompatible(a.mode, b.mode)
-                        : a.takes + b.takes <= a.permits;
+bool AreCompatible(const Demand& held, const Demand& wanted,
+                   bool is_resizable) {
+  if (!AreOfOneKind(held, wanted, is_resizable)) return false;
+  return wanted.permits == 0 ? AreCompatible(held.mode, wanted.mode)
+                             : held.takes + wanted.takes <= wanted.permits;
 }
 
 std::string Describe(const Demand& demand) {

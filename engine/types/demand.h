@@ -40,9 +40,8 @@ inline constexpr uint32_t kPermitsMax = UINT16_MAX;
 // permits.
 struct Demand {
   LockMode mode = LockMode::kExclusive;
-  // A semaphore: how many permits the lock has in all. Everybody who holds the
-  // lock or waits for it must say the same number. 0: it has none, and `mode`
-  // decides.
+  // The size of a semaphore: the request is granted only if at most this many
+  // permits are then taken. 0: the lock is no semaphore, and `mode` decides.
   uint16_t permits = 0;
   uint16_t takes = 0;  // so many of them; 1..permits, or 0 if it has none
 
@@ -62,8 +61,17 @@ struct KeyDemand {
   friend bool operator==(const KeyDemand&, const KeyDemand&) = default;
 };
 
-// Whether one lock has room for both, if nobody else holds it.
-bool AreCompatible(const Demand& a, const Demand& b);
+// Whether both may wait for one lock or hold it: they use modes, or they use
+// permits. Unless `is_resizable`, they must state one size, too.
+constexpr bool AreOfOneKind(const Demand& a, const Demand& b,
+                            bool is_resizable) {
+  return a.permits == b.permits ||
+         (is_resizable && a.permits > 0 && b.permits > 0);
+}
+
+// Whether a lock that has only the holder `held` has room for `wanted`.
+bool AreCompatible(const Demand& held, const Demand& wanted,
+                   bool is_resizable = false);
 
 // "shared", "2 of 5 permits".
 std::string Describe(const Demand& demand);

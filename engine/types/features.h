@@ -24,6 +24,11 @@ inline constexpr uint32_t kFeatureSalvage = 16;
 inline constexpr uint32_t kFeatureSharedGrants = 32;
 // The log may have Renew::shared, and a snapshot shared leases.
 inline constexpr uint32_t kFeatureSharedLeases = 64;
+// The log may have Acquire::is_resizable, and a snapshot the holders of a
+// semaphore that state different sizes.
+inline constexpr uint32_t kFeatureResizing = 128;
+// The log may have SetValue::keeps_staying.
+inline constexpr uint32_t kFeatureLastingValues = 256;
 
 // Every member has these, and a cluster serves no request without them. A
 // stored log may lack them until its first leader enables them.
@@ -32,7 +37,8 @@ inline constexpr uint32_t kBaseFeatures =
     kFeatureCustody | kFeatureSalvage | kFeatureSharedGrants |
     kFeatureSharedLeases;
 // Those of this release. A new bit is added here.
-inline constexpr uint32_t kAllFeatures = kBaseFeatures;
+inline constexpr uint32_t kAllFeatures =
+    kBaseFeatures | kFeatureResizing | kFeatureLastingValues;
 
 // No release has this bit, and it changes no entry. Tests and simulations give
 // it to the members of a pretended next release.

@@ -112,7 +112,7 @@ CACHALOT_FLATTEN Offset<wire::Acquire> ToTable(Writer& writer,
       acquire.portable.holder, acquire.portable.attempt,
       acquire.portable.resumes.number(),
       absl::ToInt64Nanoseconds(acquire.promise), acquire.keeps_place,
-      acquire.portable.former_holder);
+      acquire.portable.former_holder, acquire.is_resizable);
 }
 
 CACHALOT_FLATTEN Acquire FromTable(Reader& reader,
@@ -141,7 +141,8 @@ CACHALOT_FLATTEN Acquire FromTable(Reader& reader,
                    .resumes = reader.Token(acquire.resumes()),
                    .former_holder = acquire.former_holder()},
       .promise = reader.UpToTtlMax(acquire.promise_ns(), "promise"),
-      .keeps_place = acquire.keeps_place()};
+      .keeps_place = acquire.keeps_place(),
+      .is_resizable = acquire.is_resizable()};
 }
 
 Offset<wire::SharedRenewal> WriteShared(Writer& writer,
@@ -221,7 +222,7 @@ Offset<wire::SetValue> ToTable(Writer& writer, const SetValue& set) {
   return wire::CreateSetValue(
       writer.builder(), UnlessNone(set.session, ToWire(set.session)),
       set.sequence.value(), set.first_outstanding.value(), set.token.number(),
-      key, value, set.stays, set.number, set.is_per_holder);
+      key, value, set.stays, set.number, set.is_per_holder, set.keeps_staying);
 }
 
 SetValue FromTable(Reader& reader, const wire::SetValue& set) {
@@ -235,7 +236,8 @@ SetValue FromTable(Reader& reader, const wire::SetValue& set) {
           reader.Bytes(set.value(), limits::kValueBytesMax, "value")),
       .stays = set.stays(),
       .number = set.number(),
-      .is_per_holder = set.is_per_holder()};
+      .is_per_holder = set.is_per_holder(),
+      .keeps_staying = set.keeps_staying()};
 }
 
 Offset<wire::Withdraw> ToTable(Writer& writer, const Withdraw& withdraw) {

@@ -47,7 +47,7 @@ void GrantAudit::Before(const Custodian& agent, const AgentEvent& event) {
   arrived_ = FencingToken();
   const auto* const leave = std::get_if<LeaveBegun>(&event);
   if (leave != nullptr && !agent.leave().has_begun())
-    hands_over_ = leave->terms.hands_over;
+    hands_over_ = leave->terms.hands_over || leave->terms.lets_clients_move;
   const auto* const answer = std::get_if<AnswerRequest>(&event);
   if (answer == nullptr || answer->answer.outcome != Outcome::kOk) return;
   const NodeCall& call = *agent.FindCall(answer->request);

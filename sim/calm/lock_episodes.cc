@@ -104,9 +104,10 @@ void WriteValues(Stage& stage) {
   const Taken writer = Take(stage, stage.Key());
   const bool stays = stage.Toss();
   const std::vector<std::string> written = {"new"};
-  for (const char* value : {"old", "new"})
-    stage.Ask(writer.caller(),
-              SetValueRequest{writer.key, writer.token(), value, stays});
+  stage.Ask(writer.caller(),
+            SetValueRequest{writer.key, writer.token(), "old", stays});
+  stage.Ask(writer.caller(),
+            SetValueRequest{writer.key, writer.token(), "new"});
   const Answer read = stage.Ask(
       stage.AddCaller(), GetRequest{.key = writer.key, .with_events = true});
   const std::vector<LockEvent>& events = read.news.events;
@@ -302,8 +303,10 @@ void SharePermits(Stage& stage) {
   const Taken most = Take(stage, stage.AddCaller(), permits(2, 3));
   const Caller other = stage.AddCaller();
   stage.Ask(other, permits(2, 3), Outcome::kHeld);
-  stage.DemandText(stage.Ask(other, permits(1, 4), Outcome::kInvalid),
+  stage.DemandText(stage.Ask(other, permits(0, 0), Outcome::kInvalid),
                    cachalot::Describe(permits(2, 3).demand));
+  stage.Ask(other, permits(1, 2), Outcome::kHeld);
+  Free(stage, Take(stage, other, permits(2, 4)));
   Free(stage, Take(stage, other, permits(1, 3)));
   Free(stage, most);
 }

@@ -56,12 +56,12 @@ bool CanMeet(const std::vector<Demand>& demands) {
   uint32_t taken = 0;
   for (size_t i = 0; i < demands.size(); ++i) {
     taken += demands[i].takes;
-    if (demands[i].permits != demands[0].permits) return false;
+    if ((demands[i].permits == 0) != (demands[0].permits == 0)) return false;
     for (size_t j = 0; j < i && demands[i].permits == 0; ++j) {
       if (!MayMeet(demands[i].mode, demands[j].mode)) return false;
     }
   }
-  return demands.empty() || taken <= demands[0].permits;
+  return demands.empty() || taken <= demands.back().permits;
 }
 
 bool AddsNothing(const Demand& met, const Demand& wanted) {
@@ -82,12 +82,13 @@ bool Part::Has(const FencingToken& other) const {
 bool CanHaveBeside(const std::vector<Part>& others, const Part& part) {
   if (part.demand.permits > 0) {
     if (part.demand.takes == 0) return true;
-    std::vector<Demand> all = {part.demand};
+    std::vector<Demand> all;
     for (const Part& other : others) {
       const bool is_unknown =
           other.demand.permits > 0 && other.demand.takes == 0;
       if (!is_unknown) all.push_back(other.demand);
     }
+    all.push_back(part.demand);
     return CanMeet(all);
   }
   return std::all_of(others.begin(), others.end(), [&part](const Part& other) {

@@ -13,7 +13,8 @@ namespace cachalot::sim {
 // Whether a request may want that.
 bool IsDemand(const Demand& demand);
 
-// Whether all of them can be met at a time, by one lock.
+// Whether one lock can meet all of them at a time. Of a semaphore's sizes, that
+// of the last demand counts, which is the newest.
 bool CanMeet(const std::vector<Demand>& demands);
 // Whether `wanted` keeps nobody out whom `met` lets in. False of permits.
 bool AddsNothing(const Demand& met, const Demand& wanted);

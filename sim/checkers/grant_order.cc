@@ -47,6 +47,8 @@ void GrantOrder::ObserveCommand(const LockCommand& command) {
                    .is_cached = acquire->is_cached,
                    .portable = acquire->portable};
     for (const auto& [key, demand] : acquire->also) asked.demands[key] = demand;
+    for (const auto& [key, demand] : asked.demands)
+      has_fixed_sizes_ |= demand.permits > 0 && !acquire->is_resizable;
     asked_.try_emplace({acquire->session, acquire->sequence}, std::move(asked))
         .first->second.is_fair = acquire->is_fair;
   }
@@ -423,6 +425,11 @@ bool GrantOrder::CouldHave(const std::string& key,
   const Asked& asked = asked_.at(request);
   std::vector<Part> held = lock.Held();
   for (const Demand& left_over : lock.left) held.push_back({{}, left_over});
+  const auto has_other_size = [&](const Part& part) {
+    return part.demand.permits != asked.demands.at(key).permits;
+  };
+  if (has_fixed_sizes_ && std::ranges::any_of(held, has_other_size))
+    return false;
   return lock.queue.front() == request && lock.delayers.empty() &&
          !KeepsRevoked(lock, asked) &&
          CanHaveBeside(held, {{}, asked.demands.at(key), asked.holding});

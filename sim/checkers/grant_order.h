@@ -140,6 +140,9 @@ class GrantOrder {
   std::map<SessionId, Session> sessions_;
   std::map<FencingToken, PortableGrant> portable_;  // while they last
   FencingToken last_token_;
+  // A request for permits has lacked Acquire::is_resizable, so a waiter may
+  // have to outwait the holders that state another size.
+  bool has_fixed_sizes_ = false;
   // How many locks of ended sessions an entry frees, as the last BeginTerm
   // says; and how many requests the sessions had that this one has ended.
   size_t frees_per_entry_ = limits::kFreesPerEntryMax;

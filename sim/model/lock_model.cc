@@ -237,6 +237,7 @@ void LockModel::Do(const Acquire& command) {
                  .delay = absl::Milliseconds(command.delay_ms),
                  .is_cached = command.is_cached,
                  .is_fair = command.is_fair,
+                 .is_resizable = command.is_resizable,
                  .client = command.client.ToString(),
                  .since = time_,
                  .holder = command.portable.holder,
@@ -362,7 +363,8 @@ void LockModel::Do(const SetValue& command) {
                        command.sequence};
   }
   lock.value = std::string(command.value.view());
-  lock.stays = command.stays && !lock.value.empty();
+  if (command.stays || !command.keeps_staying) lock.stays = command.stays;
+  if (lock.value.empty()) lock.stays = false;
   Record(LockEvent::Kind::kValueSet, {command.key, claim.demand}, claim,
          command.token, lock.value);
 }

@@ -142,6 +142,7 @@ class LockModel {
     absl::Duration delay;
     bool is_cached = false;
     bool is_fair = false;
+    bool is_resizable = false;
     std::string client;
     ClusterTime since;        // when it was granted, or began to wait
     bool keeps_turn = false;  // in the queue that has this copy
@@ -290,7 +291,9 @@ class LockModel {
               FencingToken token, const std::string& text = "");
   // Ends the grant and gives the lock to those who wait.
   void PassOn(const std::string& key, FencingToken token, End how);
-  static bool Agrees(const Lock& lock, const Demand& demand);
+  static bool Agrees(const Lock& lock, const Claim& claim);
+  // Whether the claim can be granted beside a single holder.
+  static bool Fits(const Demand& held, const Claim& claim);
   static bool AdmitsAtOnce(const Lock& lock, const Claim& claim);
   // Whether those who hold the lock leave room for the claim.
   static bool Admits(const Lock& lock, const Claim& claim);

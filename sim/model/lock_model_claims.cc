@@ -67,6 +67,7 @@ bool LockModel::IsFull() const {
     for (const Claim& claim : lock.queue) {
       add(claim);
       if (claim.keeps_turn) bytes += 4;
+      if (claim.is_resizable && claim.demand.permits > 0) bytes += 4;
     }
   }
   return bytes >= lock_bytes_max_;
@@ -106,7 +107,7 @@ bool LockModel::RefuseWait(const Claim& claim, size_t blocked, bool waits) {
   for (size_t i = 0; i < claim.keys.size(); ++i) {
     const Lock& lock = locks_.at(claim.keys[i].key);
     const bool may_differ = claim.is_fair && waits && !HasAlready(lock, claim);
-    if (!may_differ && !Agrees(lock, claim.keys[i].demand)) {
+    if (!may_differ && !Agrees(lock, claim.For(claim.keys[i]))) {
       return refuse(Outcome::kInvalid, i);
     }
     if (lock.queue.size() >= limits::kWaitersPerLockMax) {
@@ -238,16 +239,23 @@ void LockModel::Record(LockEvent::Kind kind, const KeyDemand& lock,
                              lock.demand, text});
 }
 
-bool LockModel::Agrees(const Lock& lock, const Demand& demand) {
-  for (const auto& [token, holder] : lock.holders) {
-    if (holder.claim.demand.permits != demand.permits) return false;
-  }
-  return !lock.holders.empty() || lock.queue.empty() ||
-         lock.queue.front().demand.permits == demand.permits;
+bool LockModel::Agrees(const Lock& lock, const Claim& claim) {
+  if (lock.holders.empty() && lock.queue.empty()) return true;
+  const Claim& first = lock.holders.empty()
+                           ? lock.queue.front()
+                           : lock.holders.begin()->second.claim;
+  return claim.is_resizable
+             ? (first.demand.permits == 0) == (claim.demand.permits == 0)
+             : first.demand.permits == claim.demand.permits;
+}
+
+bool LockModel::Fits(const Demand& held, const Claim& claim) {
+  return (claim.is_resizable || held.permits == claim.demand.permits) &&
+         CanMeet({held, claim.demand});
 }
 
 bool LockModel::AdmitsAtOnce(const Lock& lock, const Claim& claim) {
-  if (!Agrees(lock, claim.demand) || !Admits(lock, claim)) return false;
+  if (!Agrees(lock, claim) || !Admits(lock, claim)) return false;
   if (!lock.delayed_until.has_value()) return PassesQueue(lock, claim);
   if (claim.is_fair && IsCovered(lock, claim)) return true;
   return lock.losers.size() == 1 && !claim.owner.empty() &&
@@ -255,6 +263,7 @@ bool LockModel::AdmitsAtOnce(const Lock& lock, const Claim& claim) {
 }
 
 bool LockModel::Admits(const Lock& lock, const Claim& claim) {
+  if (!lock.holders.empty() && !Agrees(lock, claim)) return false;
   std::vector<Part> others;
   for (const auto& [token, holder] : lock.holders) {
     others.push_back({token, holder.claim.demand});
@@ -312,8 +321,7 @@ FencingToken LockModel::ShownTo(const Lock& lock, const Claim& claim) {
   size_t place = 0;
   for (const auto& [token, holder] : lock.holders) {
     ++place;
-    if (Keeps(claim, token) || CanMeet({holder.claim.demand, claim.demand}))
-      continue;
+    if (Keeps(claim, token) || Fits(holder.claim.demand, claim)) continue;
     if (holder.claim.is_cached) return token;
     if (obstacle.IsNone() && place <= limits::kComparedMax) obstacle = token;
   }

@@ -33,7 +33,7 @@ std::set<std::pair<SessionId, Sequence>> LockModel::FindStuck() const {
       const auto kept = keepers.find(token);
       if (kept == keepers.end()) continue;
       const bool is_his = Keeps(claim, token) && claim.demand.permits == 0;
-      if (is_his || CanMeet({holder.claim.demand, claim.demand})) continue;
+      if (is_his || Fits(holder.claim.demand, claim)) continue;
       for (const auto& keeper : kept->second) {
         if (stuck.contains(keeper)) return true;
       }
@@ -80,7 +80,7 @@ bool LockModel::RefuseDeadlock(const std::string& key, const Claim& claim) {
     bool is_it = false;
     for (const Claim& other : lock.queue) {
       const bool is_his = Keeps(other, grant.first) && held.permits == 0;
-      is_it = is_it || (!is_his && !CanMeet({held, other.demand}));
+      is_it = is_it || (!is_his && !Fits(held, other));
       if (IsOf(other, claim.session, claim.acquire)) break;
     }
     return is_it && IsKeptBy(stuck, grant.first);

@@ -35,14 +35,16 @@ std::vector<Believers> RivalsOf(const BeliefRecord& belief,
   const Demand demand = belief.demand.value_or(Demand());
   std::vector<Believers> rivals;
   uint64_t taken = demand.takes;
+  uint64_t size = demand.permits;
   for (const BeliefRecord* other : others) {
     const Demand its = other->demand.value_or(Demand());
     taken += its.takes;
-    if (!AreOfOneCaller(belief, *other) && !AreCompatible(demand, its)) {
-      rivals.push_back({other});
-    }
+    size = std::max<uint64_t>(size, its.permits);
+    const bool fit = AreCompatible(its, demand, /*is_resizable=*/true) ||
+                     AreCompatible(demand, its, /*is_resizable=*/true);
+    if (!AreOfOneCaller(belief, *other) && !fit) rivals.push_back({other});
   }
-  if (rivals.empty() && demand.permits > 0 && taken > demand.permits) {
+  if (rivals.empty() && demand.permits > 0 && taken > size) {
     rivals.push_back(others);
   }
   return rivals;

@@ -166,6 +166,7 @@ LockCommand CommandGenerator::MakeAcquire() {
   acquire.holding = AnyHoldingOf(client);
   acquire.is_fair = random_.Chance(2, 3);
   acquire.keeps_place = random_.Chance(1, 2);
+  acquire.is_resizable = random_.Chance(1, 2);
   if (acquire.is_fair && random_.Chance(1, 2))
     acquire.client = SharedBytes("ann@db1 pid 7");
   const bool is_plain = acquire.demand.IsPlain() && acquire.holding.empty();
@@ -232,7 +233,8 @@ LockCommand CommandGenerator::MakeSetValue() {
                   .value = SharedBytes(std::string(bytes, 'v')),
                   .stays = random_.Chance(1, 2),
                   .number = random_.Chance(1, 2) ? random_.Below(6) : 0,
-                  .is_per_holder = random_.Chance(1, 2)};
+                  .is_per_holder = random_.Chance(1, 2),
+                  .keeps_staying = random_.Chance(1, 2)};
 }
 
 std::vector<FencingToken> CommandGenerator::AnyHoldingOf(const Client& client) {

@@ -144,6 +144,37 @@ TEST_F(FairClaimsTest, AnotherNumberOfPermitsWaitsForAllHolders) {
   EXPECT_THAT(Queue(), ElementsAre(kCarol));
 }
 
+Acquire OneOf(uint16_t size, Acquire acquire) {
+  acquire.is_resizable = true;
+  return Fair(std::move(acquire), {.permits = size, .takes = 1});
+}
+
+TEST_F(FairClaimsTest, ASemaphoreGrowsWhileItIsHeld) {
+  Take(OneOf(2, Try(kAlice, 1, "key")));
+  EXPECT_THAT(Apply({OneOf(3, Try(kBob, 1, "key"))}),
+              ElementsAre(GrantsNow(kBob, 1)));
+  EXPECT_THAT(Apply({OneOf(2, Try(kAlice, 2, "key"))}),
+              ElementsAre(Answers(kAlice, 2, Outcome::kHeld)));
+  EXPECT_THAT(Apply({OneOf(3, Try(kBob, 2, "key"))}),
+              ElementsAre(GrantsNow(kBob, 2)));
+  Reload();
+  EXPECT_THAT(Apply({OneOf(3, Try(kBob, 3, "key")),
+                     Fair(Try(kCarol, 1, "key"), kShared)}),
+              ElementsAre(Answers(kBob, 3, Outcome::kHeld),
+                          Answers(kCarol, 1, Outcome::kInvalid)));
+}
+
+TEST_F(FairClaimsTest, ASemaphoreShrinksAsItsHoldersRelease) {
+  const FencingToken first = Take(OneOf(3, Try(kAlice, 1, "key")));
+  const FencingToken second = Take(OneOf(3, Try(kAlice, 2, "key")));
+  Take(OneOf(3, Try(kAlice, 3, "key")));
+  Apply({OneOf(2, Wait(kBob, 1, "key")), Free(kAlice, 4, "key", first)});
+  EXPECT_THAT(Queue(), ElementsAre(kBob));
+  Reload();
+  EXPECT_THAT(Apply({Free(kAlice, 5, "key", second)}),
+              Contains(GrantsNow(kBob, 1)));
+}
+
 TEST_F(FairClaimsTest, ListsShowEachClientAndItsAge) {
   Acquire holds = Fair(Try(kAlice, 1, "key"));
   holds.client = SharedBytes("ann@db1 pid 7");

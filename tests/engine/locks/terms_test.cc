@@ -295,6 +295,29 @@ TEST_F(ValueTest, EndsWithTheLastUseUnlessItStays) {
   EXPECT_EQ(table_.lock_count(), 0u);
 }
 
+TEST_F(ValueTest, KeepsStayingUntilItIsErased) {
+  uint64_t number = 0;
+  // Returns whether the key is still in the table after the release.
+  const auto write = [&](const std::vector<std::string>& values,
+                         bool keeps_staying, bool stays = false) {
+    const FencingToken token = Take(Try(kAlice, ++number, "k"));
+    for (const std::string& value : values) {
+      Do(With(Write(kAlice, ++number, "k", token, value, stays),
+              &SetValue::keeps_staying, keeps_staying));
+    }
+    Do(Free(kAlice, ++number, "k", token));
+    return table_.lock_count() == 1;
+  };
+  EXPECT_FALSE(write({"never stayed"}, true));
+  EXPECT_TRUE(write({"100"}, true, /*stays=*/true));
+  EXPECT_TRUE(write({"200"}, true));
+  EXPECT_THAT(table_.Get({.key = "k"}, table_.time()).values,
+              ElementsAre("200"));
+  EXPECT_FALSE(write({"", "after the erasure"}, true));
+  EXPECT_TRUE(write({"100"}, true, /*stays=*/true));
+  EXPECT_FALSE(write({"from a stored log"}, false));
+}
+
 TEST_F(ValueTest, IsWrittenOnlyByAWriterUnderItsToken) {
   const FencingToken old = Take(Try(kAlice, 1, "k"));
   EXPECT_EQ(Do(Write(kBob, 1, "k", old, "x"))[0].outcome, Outcome::kNotHeld);

@@ -176,6 +176,21 @@ TEST_F(RequestRouterTest, TheLeaderSetsTheFieldsThatItDecides) {
                       Revoke{.ends_within = absl::Seconds(10)}}));
 }
 
+TEST_F(RequestRouterTest, NewRulesOfTheTableWaitForTheirFeatures) {
+  const Acquire permit = {.key = "k", .demand = {.permits = 2, .takes = 1}};
+  Lead({}, {.features = kBaseFeatures});
+  for (const bool is_final : {false, true}) {
+    if (is_final) core_.consensus.EnableFeatures(now(), kAllFeatures);
+    router_.Propose(Acquire(permit));
+    router_.Propose(SetValue());
+    Acquire expected = permit;
+    expected.is_fair = true;
+    expected.is_resizable = is_final;
+    EXPECT_EQ(FlushEntry(),
+              EncodeCommands({expected, SetValue{.keeps_staying = is_final}}));
+  }
+}
+
 TEST_F(RequestRouterTest, AKickedMemberMayOnlyGiveThingsBack) {
   Lead({}, {.kicked = {kOther}});
   const SessionId session = {kOther, 1};

@@ -81,7 +81,8 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                                             DrawToken(), DrawNumber()}
                                  : Portable(),
           .promise = DrawPromise(),
-          .keeps_place = DrawBool()};
+          .keeps_place = DrawBool(),
+ .is_resizable = DrawBool()};
     case 4:
       return Renew{.session = session,
                    .sequence = sequence,
@@ -139,7 +140,7 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
     case 12:
       return SetValue{session,    sequence,     first_outstanding,
                       DrawKey(),  DrawToken(),  DrawValue(),
-                      DrawBool(), DrawNumber(), DrawBool()};
+                      DrawBool(), DrawNumber(), DrawBool(), DrawBool()};
     case 13:
       return RestoreValues{session,
                            DrawBits(),

@@ -111,7 +111,7 @@ class FakeAgent:
         may_write = demand.mode in ("exclusive", "protected-write") and not demand.permits
         require(may_write, "only a holder in the mode exclusive or protected-write may write")
         lock.value = read_bytes(body, "value")
-        lock.stays = bool(body["stays"] and lock.value)
+        lock.stays = bool((body["stays"] or lock.stays) and lock.value)
         self._table.record("value-set", lock.key, claim, **text_field("value", lock.value))
         return ok()
 

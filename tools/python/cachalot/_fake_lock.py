@@ -37,8 +37,9 @@ class Demand(NamedTuple):
         return Demand(mode, permits, takes)
 
     def fits_beside(self, other: Demand) -> bool:
+        """`other` is the newcomer, whose size counts."""
         if self.permits or other.permits:
-            return self.permits == other.permits and self.takes + other.takes <= self.permits
+            return self.permits > 0 and self.takes + other.takes <= other.permits
         return other.mode in _COMPATIBLE[self.mode]
 
     def includes(self, other: Demand) -> bool:
@@ -94,7 +95,7 @@ class Lock:
 
     def agrees_on_permits(self, claim: Claim) -> bool:
         first = (self.holders or self.queue or [claim])[0]
-        return self._demand(first).permits == self._demand(claim).permits
+        return bool(self._demand(first).permits) == bool(self._demand(claim).permits)
 
     def blocks(self, holder: Claim, claim: Claim) -> bool:
         is_excused = holder.token in claim.holding and not self._demand(claim).permits

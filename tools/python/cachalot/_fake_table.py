@@ -38,7 +38,7 @@ class Table:
             return self._grant(claim)
         for lock in locks:
             if not lock.agrees_on_permits(claim) and (not wait or lock.own_grants(claim)):
-                raise Refusal("invalid", "others use the lock with a different number of permits")
+                raise Refusal("invalid", "a key cannot be a semaphore and a lock at once")
         if not wait:
             raise Refusal("held", "the lock is held")
         for lock in self._enter(claim):

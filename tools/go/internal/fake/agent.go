@@ -146,7 +146,7 @@ func (a *Agent) serveHolder(route string, body *wire.Body) *wire.Reply {
 			return invalid("a write needs the mode exclusive or protected-write")
 		}
 		value := string(*body.Value)
-		a.lock(key).value, a.lock(key).stays = value, body.Stays && value != ""
+		a.lock(key).value, a.lock(key).stays = value, (body.Stays || a.lock(key).stays) && value != ""
 		a.record(c, []string{key}, wire.Item{Event: "value-set", Value: value})
 	case "release":
 		event := "released"

@@ -18,9 +18,10 @@ var modes = map[string]struct{ bit, compatible int }{
 	"null":             {0b000001, 0b111111},
 }
 
+// b is the newcomer, whose size counts.
 func areCompatible(a, b wire.Demand) bool {
 	if a.Permits > 0 || b.Permits > 0 {
-		return a.Permits == b.Permits && a.Takes+b.Takes <= a.Permits
+		return a.Permits > 0 && a.Takes+b.Takes <= b.Permits
 	}
 	return modes[a.Mode].compatible&modes[b.Mode].bit != 0
 }
@@ -74,7 +75,7 @@ func (l *lock) agreesOnPermits(c *claim) bool {
 	if len(users) == 0 {
 		users = l.queue
 	}
-	return len(users) == 0 || l.demand(users[0]).Permits == l.demand(c).Permits
+	return len(users) == 0 || (l.demand(users[0]).Permits > 0) == (l.demand(c).Permits > 0)
 }
 
 func (l *lock) blocks(held, c *claim) bool {

@@ -48,7 +48,7 @@ func (t *table) take(c *claim, wait time.Duration) *wire.Reply {
 	}
 	for _, key := range blocked {
 		if l := t.lock(key); !l.agreesOnPermits(c) && (wait == 0 || some(l.holders, c.holds)) {
-			return invalid("others use the lock with a different number of permits")
+			return invalid("a key cannot be a semaphore and a lock at once")
 		}
 	}
 	if wait == 0 {
@@ -76,8 +76,8 @@ func (t *table) enqueue(c *claim, wait time.Duration) *wire.Reply {
 // naming adds a holder, unless it is nil, to a refusal.
 func (t *table) naming(held *claim, reply *wire.Reply) *wire.Reply {
 	if held != nil {
-		reply.Token = held.token
 		reply.Obstacle.Item = &wire.Item{MemberName: memberName, Owner: held.owner, RemainingMs: (held.end - t.timers.Now).Milliseconds()}
+		reply.Obstacle.Token = held.token
 	}
 	return reply
 }

@@ -90,7 +90,8 @@ export class FakeAgent implements Agent {
       const { mode, permits } = this.table.entry(key).demand(lock);
       check(!permits && ["exclusive", "protected-write"].includes(mode),
         "only the modes exclusive and protected-write may set a value");
-      Object.assign(this.table.entry(key), { value, stays: stays && value !== "" });
+      const entry = this.table.entry(key);
+      Object.assign(entry, { value, stays: (stays || entry.stays) && value !== "" });
       this.table.record("value-set", [key], lock, { value });
       return ok();
     },

@@ -20,8 +20,9 @@ function demandOf({ key, mode = "exclusive", permits = 0, takes = permits && 1 }
   return { key, mode, permits, takes };
 }
 
+// `b` is the newcomer, whose size counts.
 const areCompatible = (a: Demand, b: Demand): boolean => a.permits || b.permits
-  ? a.permits === b.permits && a.takes + b.takes <= a.permits : !CONFLICTS[a.mode].includes(b.mode);
+  ? a.permits > 0 && a.takes + b.takes <= b.permits : !CONFLICTS[a.mode].includes(b.mode);
 
 const includes = (held: Demand, wanted: Demand): boolean =>
   !wanted.permits && CONFLICTS[wanted.mode].every((mode) => CONFLICTS[held.mode].includes(mode));
@@ -81,7 +82,7 @@ export class Entry {
 
   agreesOnPermits(claim: Claim): boolean {
     const first = this.holders[0] ?? this.queue[0] ?? claim;
-    return this.demand(first).permits === this.demand(claim).permits;
+    return !this.demand(first).permits === !this.demand(claim).permits;
   }
 
   blocks(holder: Claim, claim: Claim): boolean {

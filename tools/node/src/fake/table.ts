@@ -35,7 +35,7 @@ export class Table {
     if (entries.every((entry) => entry.admitsAtOnce(claim))) return this.grant(claim);
     for (const entry of entries) {
       check(entry.agreesOnPermits(claim) || (waitMs > 0 && entry.ownGrants(claim).length === 0),
-        "others use the lock with a different number of permits");
+        "a key cannot be a semaphore and a lock at once");
     }
     if (waitMs === 0) throw new CachalotError("held", "the lock is held");
     for (const entry of this.enter(claim)) entry.enqueue(claim);

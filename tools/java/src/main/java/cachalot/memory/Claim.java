@@ -34,9 +34,10 @@ record Claim(String key, String mode, int permits, int takes) {
     return permits == 0 || mode.equals("exclusive");
   }
 
+  /** {@code other} is the newcomer, whose size counts. */
   boolean fitsBeside(Claim other) {
     return permits > 0 || other.permits > 0
-        ? permits == other.permits && takes + other.takes <= permits
+        ? permits > 0 && takes + other.takes <= other.permits
         : !CONFLICTS.get(mode).contains(other.mode);
   }
 

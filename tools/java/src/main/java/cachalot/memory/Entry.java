@@ -30,7 +30,8 @@ final class Entry {
 
   boolean agreesOnPermits(Grant grant) {
     List<Grant> users = holders.isEmpty() ? waiters : holders;
-    return users.isEmpty() || users.get(0).on(key).permits() == grant.on(key).permits();
+    return users.isEmpty()
+        || (users.get(0).on(key).permits() > 0) == (grant.on(key).permits() > 0);
   }
 
   boolean blocks(Grant holder, Grant grant) {

@@ -53,7 +53,7 @@ final class LockTable {
       grant(grant);
     } else if (entriesOf(grant).stream()
         .anyMatch(entry -> !entry.agreesOnPermits(grant) && (wait == 0 || entry.isHeldBy(grant)))) {
-      request.refuse("invalid", "others use the lock with a different number of permits");
+      request.refuse("invalid", "a key cannot be a semaphore and a lock at once");
     } else if (wait == 0) {
       request.refuse("held", "the lock is held");
     } else {

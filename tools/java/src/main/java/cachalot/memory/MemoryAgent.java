@@ -150,7 +150,7 @@ public final class MemoryAgent implements Connection.Dialer {
     if (number == 0 || number > grant.lastWrite) {
       grant.lastWrite = number;
       entry.value = body.text("value");
-      entry.valueStays = body.flag("stays") && !entry.value.isEmpty();
+      entry.valueStays = (body.flag("stays") || entry.valueStays) && !entry.value.isEmpty();
       table.journal.record("value-set", entry.key, grant.describe().with("value", entry.value));
     }
   }
