@@ -46,6 +46,12 @@ cc_binary(
     deps = ["//tools/dev/benchmark:bench_main"],
 )
 
+# The three plain calls: Lock, Renew and Release.
+cc_binary(
+    name = "lock_by_key",
+    deps = ["//tools/examples:lock_by_key_main"],
+)
+
 # The README's example.
 cc_binary(
     name = "time_lock",

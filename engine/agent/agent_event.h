@@ -71,17 +71,12 @@ struct ProgressReported {
   bool has_progress = false;  // the holder has worked since the last answer
 };
 
-// The holder of this revoked grant has never read its validity, so the member
-// need not wait for that holder.
-struct ValidityUnread {
-  FencingToken token;
-};
-
 struct LeaveTerms {
   LossReason reason = LossReason::kLeft;  // that the holders are told
   bool hands_over = false;  // portable grants stay with their holders
-  // The process ends, and the embedder's locks with it.
-  bool ends_embedder = false;
+  // They stay too, except those of a client that still uses this agent after it
+  // has had time to move.
+  bool lets_clients_move = false;
 };
 
 // The member is to leave. The action LeaveRequested follows when its holders
@@ -101,8 +96,8 @@ inline bool MayBeRefused(const LeaveRequested& how) {
 using AgentEvent =
     std::variant<TurnEnded, ClientConnected, LifelineReceived, ProxyDetected,
                  RequestReceived, ClientDisconnected, ClientDied, AccessChanged,
-                 ProgressReported, ValidityUnread, LeaveBegun, AnswerRequest,
-                 NotifyHolder, AnnounceSession, LeaveRefused>;
+                 ProgressReported, LeaveBegun, AnswerRequest, NotifyHolder,
+                 AnnounceSession, LeaveRefused>;
 
 // A RequestReceived, with one move of the request instead of two.
 inline AgentEvent MakeRequestEvent(ConnectionId connection,

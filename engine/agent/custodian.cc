@@ -123,10 +123,6 @@ void Custodian::On(ProgressReported event) {
   Renewals(core_, keeper_).OnProgress(event.token, event.has_progress);
 }
 
-void Custodian::On(ValidityUnread event) {
-  keeper_.leave().StopAwaiting(event.token);
-}
-
 void Custodian::On(const LeaveBegun& event) {
   MemberLeave& leave = keeper_.leave();
   if (!leave.AddOrder(core_, event)) return;
@@ -230,6 +226,7 @@ void Custodian::On(TurnEnded /*event*/) {
   keeper_.SettleLeases(core_);
   clean_up.SweepDueClients();
   if (!keeper_.leave().has_begun()) keeper_.lapsed().LookUp(core_);
+  keeper_.RevokeFromStayers(core_);
   keeper_.leave().OnTime(core_);
   core_.board.OnTime(now, core_.outbox);
   keeper_.leave().RequestIfDue(core_);

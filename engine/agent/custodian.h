@@ -97,7 +97,6 @@ class Custodian {
   void On(ClientDied event);
   void On(AccessChanged& event);
   void On(ProgressReported event);
-  void On(ValidityUnread event);
   void On(const LeaveBegun& event);
   void On(AnswerRequest& event);
   void On(const NotifyHolder& event);

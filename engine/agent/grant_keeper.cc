@@ -110,6 +110,11 @@ void GrantKeeper::TellOfLeaving(AgentCore& core, Custody& custody) {
     Revoke(core, custody, *reason, "");
 }
 
+void GrantKeeper::RevokeFromStayers(AgentCore& core) {
+  for (const FencingToken token : leave_.AwaitStayers(core))
+    Revoke(core, *core.grants.Find(token), LossReason::kLeft, "");
+}
+
 void GrantKeeper::OnAnswer(AgentCore& core, RequestId request,
                            const ListAttachedCall& list, Answer&& answer) {
   for (Custody& listed :

@@ -39,6 +39,9 @@ class GrantKeeper {
   static void Claim(AgentCore& core, Custody& custody, ConnectionId id);
   // Revokes the grant if it stands in the way of a pending leave.
   void TellOfLeaving(AgentCore& core, Custody& custody);
+  // Revokes the grants of clients that have not moved away from a pending
+  // leave.
+  void RevokeFromStayers(AgentCore& core);
 
   // --- What the node reports -------------------------------------------------
 

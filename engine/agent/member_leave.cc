@@ -1,6 +1,8 @@
 #include "engine/agent/member_leave.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <ranges>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -11,6 +13,20 @@ namespace {
 
 // The agent's own revocations take turns with the requests of its clients.
 constexpr uint64_t kOwnCaller = kEmbedder.value() + 1;
+
+// A client with a lock learns of the leave within a second, and dials the other
+// agents after at most another.
+constexpr absl::Duration kTimeToMove = absl::Seconds(4);
+
+// A script or a plain HTTP client has no agent, and any other serves it.
+bool HoldsThroughThisAgent(const ClientConnection& client) {
+  return client.is_open && client.greets && client.named > 0;
+}
+
+bool HasConnectedHolders(const AgentCore& core) {
+  return std::ranges::any_of(core.clients.all() | std::views::values,
+                             HoldsThroughThisAgent);
+}
 
 // A client that was asked to release its lock must learn that it has.
 bool IsReleaseOfClient(const NodeCall& call) {
@@ -24,6 +40,10 @@ bool MemberLeave::AddOrder(AgentCore& core, const LeaveBegun& order) {
   if (is_first) {
     pending_ = {.terms = order.terms,
                 .by = core.now.fast + core.options.lease.leave_timeout};
+    if (order.terms.lets_clients_move && HasConnectedHolders(core)) {
+      pending_->moves_until = core.now.fast + kTimeToMove;
+      pending_->by = pending_->by + kTimeToMove;
+    }
   }
   pending_->orders.push_back(order.how);
   if (pending_->is_requested) Request(core);
@@ -45,6 +65,7 @@ void MemberLeave::Request(AgentCore& core) {
     all.is_forced |= order.is_forced;
   }
   pending_->is_requested = true;
+  pending_->moves_until = FastInstant::Never();
   core.outbox.Add(all);
 }
 
@@ -57,13 +78,31 @@ std::optional<LossReason> MemberLeave::Await(const Custody& custody) {
   const LeaveTerms& terms = pending_->terms;
   if (custody.is_portable() && terms.hands_over && !custody.is_unclaimed())
     return std::nullopt;
-  if (custody.is_embedded() && terms.ends_embedder && !custody.is_revoked())
+  if (custody.is_portable() && terms.lets_clients_move &&
+      !custody.is_unclaimed())
     return std::nullopt;
   pending_->awaited.insert(custody.token);
   if (pending_->has_revoked) pending_->unrevoked.insert(custody.token);
   // An unclaimed grant has no holder to tell, and only this agent undoes it.
   if (custody.is_unclaimed()) return std::nullopt;
   return terms.reason;
+}
+
+// A client greets an agent that is not ready ten times a second. One that has
+// been silent may be paused, and move when it resumes.
+std::vector<FencingToken> MemberLeave::AwaitStayers(const AgentCore& core) {
+  if (!has_begun() || core.now.fast < pending_->moves_until) return {};
+  pending_->moves_until = FastInstant::Never();
+  std::vector<FencingToken> tokens = core.grants.ListTokens();
+  std::erase_if(tokens, [&core](FencingToken token) {
+    const Custody& custody = *core.grants.Find(token);
+    const ClientConnection* const client = core.clients.Find(custody.named_by);
+    return !custody.is_portable() || custody.is_unclaimed() ||
+           client == nullptr || !HoldsThroughThisAgent(*client) ||
+           client->heard_at + kTimeToMove / 4 < core.now.fast;
+  });
+  pending_->awaited.insert(tokens.begin(), tokens.end());
+  return tokens;
 }
 
 // The revocation keeps a grant from being renewed at another member. The
@@ -95,6 +134,7 @@ void MemberLeave::OnAnswer(const RevokeOwnCall& call, Outcome outcome) {
 }
 
 bool MemberLeave::IsDue(const AgentCore& core) const {
+  if (awaits_moves() && HasConnectedHolders(core)) return false;
   const Now& now = core.now;
   const auto is_release = [](const auto& entry) {
     return IsReleaseOfClient(entry.second);
@@ -130,7 +170,7 @@ Deadline MemberLeave::NextDeadline(const AgentCore& core,
     return next;
   }
   if (!pending_->has_revoked) {
-    next.fast = pending_->by;
+    next.fast = std::min(pending_->by, pending_->moves_until);
     return next;
   }
   if (core.grants.session_promised_until() > last_turn.slow)

@@ -37,6 +37,9 @@ class MemberLeave {
   // Waits for this grant, if it stands in the way. Returns the reason with
   // which the caller must then revoke it.
   std::optional<LossReason> Await(const Custody& custody);
+  // Once, when the clients' time to move has ended: waits for the grants of
+  // those that still use this agent. The caller must revoke them.
+  std::vector<FencingToken> AwaitStayers(const AgentCore& core);
   void StopAwaiting(FencingToken token) {
     if (has_begun()) pending_->awaited.erase(token);
   }
@@ -57,6 +60,8 @@ class MemberLeave {
     LeaveTerms terms;
     std::vector<LeaveRequested> orders;
     bool is_requested = false;  // the node has been told
+    // Until then, it waits for its clients to move. Never(): it does not.
+    FastInstant moves_until = FastInstant::Never();
     FastInstant by;
     absl::btree_set<FencingToken> awaited;  // it leaves when these have ended
     bool has_revoked = false;               // `by` has passed
@@ -65,6 +70,9 @@ class MemberLeave {
   };
 
   void Request(AgentCore& core);
+  bool awaits_moves() const {
+    return pending_->moves_until != FastInstant::Never();
+  }
   bool IsDue(const AgentCore& core) const;
   bool HasDuties(const AgentCore& core) const;
 

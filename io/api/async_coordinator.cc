@@ -284,7 +284,8 @@ RequestId AsyncCoordinator::LockAsync(TextView key, TimeSpan ttl,
             terms = HoldTerms{.on_change = std::move(options.on_change),
                               .renew = options.renew || options.cache,
                               .max_hold = options.max_hold,
-                              .must_progress = options.must_progress}](
+                              .must_progress = options.must_progress,
+ .caller = std::this_thread::get_id()}](
                LockCallback done) mutable {
              // A withdrawal was posted before this, and has found nothing.
              if (stop.stop_requested()) return done(Cancelled());
@@ -477,18 +478,16 @@ void AsyncCoordinator::ShutdownAsync(StatusCallback done) {
 }
 
 void AsyncCoordinator::CloseAsync(StatusCallback done) {
-  End(Ending::kClose, {}, std::move(done));
+  ShutdownAsync(std::move(done));
 }
 
 void AsyncCoordinator::End(Ending ending, std::thread::id waiter,
                            StatusCallback done) {
-  using enum LockService::HolderWait;
   PostCall(*service(), std::move(done),
            [service = service().get(), ending, waiter](StatusCallback done) {
              if (ending == Ending::kLeave)
                return service->Leave(AnswerWithStatus(std::move(done)), waiter);
-             service->Shutdown(AnswerWithStatus(std::move(done)), waiter,
-                               ending == Ending::kClose ? kValidity : kNone);
+             service->Shutdown(AnswerWithStatus(std::move(done)), waiter);
            });
 }
 

@@ -160,8 +160,7 @@ class AsyncCoordinator {
   //
   // Errors, after which the same cursor can be used again: Cancelled,
   // InvalidArgument, ResourceExhausted (1024 watches of this member wait),
-  // Unavailable (no leader has answered for LeaseOptions::request_timeout),
-  // FailedPrecondition.
+  // Unavailable (the wait has ended in an outage), FailedPrecondition.
   void WatchAsync(TextView key, WatchOptions options, EventsCallback done);
 
   // Who waits for `key`, as the leader has it: whoever is served first comes
@@ -208,10 +207,12 @@ class AsyncCoordinator {
   //
   // From now on, acquires are refused with FailedPrecondition, waits and
   // watches end, and Election::Lead() and RunCron() return after their work.
-  // Held locks stay renewed and usable. After the last release it does what
-  // CloseAsync() does, and calls back.
+  // Held locks stay renewed and usable. A holder may take further locks: with
+  // LockOptions::holding, or in the thread of RunUnderLock(), Lead() or
+  // RunCron(). After the last release it does what ShutdownAsync() does, and
+  // calls back.
   //
-  // At `timeout` it begins that close, and calls back at once. Only then are
+  // At `timeout` it begins that shutdown, and calls back at once. Only then are
   // the remaining holders told to stop. None of their locks passes on before it
   // is released or its validity has ended.
   //
@@ -219,13 +220,16 @@ class AsyncCoordinator {
   // FailedPrecondition (destroyed meanwhile).
   void DrainAsync(TimeSpan timeout, StatusCallback done);
 
-  // Releases all locks, tells the members, and calls back when that is done or
-  // LeaseOptions::leave_timeout has passed. Then nothing but the destructor is
-  // of use. Before that, all holders are told. It waits for the programs at the
-  // local socket and for each HeldLock whose remaining() was read, until they
-  // release their locks or their validity ends. First of all, the functions of
-  // RunUnderLock() and RunCron() are told to stop, and keep their locks until
-  // they return.
+  // Leaves the cluster for good, and frees no lock under its holder:
+  //
+  // 1. The functions of RunUnderLock(), Lead() and RunCron() are told to stop,
+  //    and keep their locks until they return.
+  // 2. Each other lock is lost to its holder. The call waits until the lock is
+  //    released or its validity has ended, so release your own locks first.
+  //    Clients of this member that can move to another one keep their locks.
+  // 3. It tells the members, and calls back when that is done or
+  //    LeaseOptions::leave_timeout has passed. Then nothing but the destructor
+  //    is of use.
   //
   // Errors: FailedPrecondition (it is a voter and could not hand over its vote,
   // so it remains a member; ShutdownAsync() is never refused).
@@ -235,12 +239,9 @@ class AsyncCoordinator {
   // member keeps its place and its vote: it only hands over if it leads, and
   // the next process with that directory goes on as the same member. So all may
   // be shut down and started again, together or in turn, and the cluster goes
-  // on. It waits for no HeldLock: their locks pass on at once, whatever
-  // remaining() has said.
+  // on.
   void ShutdownAsync(StatusCallback done);
-
-  // ShutdownAsync() that tells each HeldLock that it is lost, and waits until
-  // it is released or its validity has ended.
+  // The same as ShutdownAsync().
   void CloseAsync(StatusCallback done);
 
   // What this member knows by itself. At once on the member's thread, in
@@ -282,17 +283,19 @@ class AsyncCoordinator {
   explicit AsyncCoordinator(std::unique_ptr<CoordinatorParts> parts);
   // Stops. Without LeaveAsync() before it, the others see a process that died:
   // its locks are free when their leases end. Here they are lost at once
-  // (kClosed). Calls that wait in other threads end with FailedPrecondition, or
-  // with Unknown if what they asked for was on its way; this waits until they
-  // have returned, and no callback runs or begins after it. To be called in a
-  // callback is an error that aborts the program.
+  // (kClosed). The locks of a client pass on when the last HeldLock has been
+  // destroyed, their leases have ended, or the process has exited. Calls that
+  // wait in other threads end with FailedPrecondition, or with Unknown if what
+  // they asked for was on its way; this waits until they have returned, and no
+  // callback runs or begins after it. To be called in a callback is an error
+  // that aborts the program.
   ~AsyncCoordinator();
 
   // For exit(): the destructor does not stop the member, because that could
   // release a lock under which another thread still works.
   void LeaveRunning();
 
-  enum class Ending { kLeave, kShutdown, kClose };
+  enum class Ending { kLeave, kShutdown };
   // The work of `waiter`, the thread that blocks until `done`, is not awaited.
   void End(Ending ending, std::thread::id waiter, StatusCallback done);
 

@@ -16,6 +16,7 @@
 #include "io/api/async_coordinator.h"
 #include "io/api/coordinator_options.h"
 #include "io/api/held_lock.h"
+#include "io/api/lock_result.h"
 #include "io/api/text_view.h"
 #include "io/api/time_span.h"
 
@@ -95,12 +96,12 @@ class AwaitingCoordinator {
                                Executor executor = nullptr)
       : coordinator_(coordinator), executor_(std::move(executor)) {}
 
-  Awaitable<absl::StatusOr<HeldLock>> Lock(TextView key, TimeSpan ttl,
-                                           LockOptions options = {}) const {
+  Awaitable<LockResult> Lock(TextView key, TimeSpan ttl,
+                             LockOptions options = {}) const {
     std::stop_source abandon;
     const std::stop_token callers =
         std::exchange(options.stop, abandon.get_token());
-    return Awaitable<absl::StatusOr<HeldLock>>(
+    return Awaitable<LockResult>(
         [coordinator = coordinator_, key = std::string(key), ttl, callers,
          abandon, options = std::move(options)](auto done) mutable {
           // Whichever of the two comes first.

@@ -59,8 +59,45 @@ struct cachalot_member {
   std::unique_ptr<Coordinator> coordinator;
 };
 
+struct cachalot_queue {
+  struct Ids {
+    std::mutex mutex;
+    std::condition_variable has_ids;
+    std::deque<uint64_t> ids;  // guarded by mutex
+  };
+
+  // The queue of one call and its lock, if they have one.
+  class Entry {
+   public:
+    void Set(const cachalot_queue& queue, uint64_t id) {
+      std::unique_lock guard(mutex_);
+      ids_ = queue.ids;
+      id_ = id;
+      guard.unlock();
+      Notify();
+    }
+    void Notify() {
+      const std::lock_guard guard(mutex_);
+      const std::shared_ptr<Ids> queue = ids_.lock();
+      if (queue == nullptr) return;
+      const std::lock_guard queue_guard(queue->mutex);
+      queue->ids.push_back(id_);
+      queue->has_ids.notify_one();
+    }
+
+   private:
+    std::mutex mutex_;
+    std::weak_ptr<Ids> ids_;  // guarded by mutex_
+    uint64_t id_ = 0;         // guarded by mutex_
+  };
+
+  std::shared_ptr<Ids> ids = std::make_shared<Ids>();
+  pid_t process = getpid();  // in a child of fork() the mutex may be held
+};
+
 struct cachalot_lock {
   HeldLock held;
+  std::shared_ptr<cachalot_queue::Entry> entry;
 };
 
 struct cachalot_call {
@@ -80,6 +117,8 @@ struct cachalot_call {
 
   std::stop_source stop;
   std::shared_ptr<Answer> answer = std::make_shared<Answer>();
+  std::shared_ptr<cachalot_queue::Entry> entry =
+      std::make_shared<cachalot_queue::Entry>();
   pid_t process = getpid();  // in a child of fork() nobody answers
 };
 
@@ -155,6 +194,18 @@ absl::Duration Timeout(int64_t milliseconds) {
                           : absl::Milliseconds(milliseconds);
 }
 
+// False if `timeout_ms` has passed first.
+template <typename Predicate>
+bool AwaitSignal(std::condition_variable& signal,
+                 std::unique_lock<std::mutex>& guard, int64_t timeout_ms,
+                 Predicate is_done) {
+  if (timeout_ms >= 0 && timeout_ms <= kLongestWaitMs)
+    return signal.wait_for(guard, std::chrono::milliseconds(timeout_ms),
+                           is_done);
+  signal.wait(guard, is_done);
+  return true;
+}
+
 CoordinatorOptions ToOptions(const cachalot_member_options& given) {
   CoordinatorOptions options;
   options.bind = Text(given.bind);
@@ -226,7 +277,8 @@ struct Terms {
   LockOptions options;
 };
 
-absl::StatusOr<Terms> ToTerms(const cachalot_lock_options* options) {
+absl::StatusOr<Terms> ToTerms(const cachalot_lock_options* options,
+                              std::shared_ptr<cachalot_queue::Entry> entry) {
   const absl::StatusOr<cachalot_lock_options> given = Read(options);
   if (!given.ok()) return given.status();
   Terms terms = {.ttl = given->ttl_ms == 0 ? DefaultTtl()
@@ -258,21 +310,23 @@ absl::StatusOr<Terms> ToTerms(const cachalot_lock_options* options) {
     }
     terms.options.holding.emplace_back(number);
   }
-  if (given->on_change != nullptr) {
-    terms.options.on_change = [on_change = given->on_change,
-                               context =
-                                   given->context](const LockChange& change) {
-      on_change(context, static_cast<cachalot_belief>(change.belief),
-                cachalot::LossReasonName(change.reason));
-    };
-  }
+  terms.options.on_change =
+      [on_change = given->on_change, context = given->context,
+       entry = std::move(entry)](const LockChange& change) {
+        entry->Notify();
+        if (on_change == nullptr) return;
+        on_change(context, static_cast<cachalot_belief>(change.belief),
+                  cachalot::LossReasonName(change.reason));
+      };
   return terms;
 }
 
 // Hands the lock over, or keeps the error.
-cachalot_status Return(absl::StatusOr<HeldLock> granted, cachalot_lock** lock) {
+cachalot_status Return(absl::StatusOr<HeldLock> granted,
+                       std::shared_ptr<cachalot_queue::Entry> entry,
+                       cachalot_lock** lock) {
   if (!granted.ok()) return Return(granted.status());
-  *lock = new cachalot_lock{*std::move(granted)};
+  *lock = new cachalot_lock{*std::move(granted), std::move(entry)};
   return CACHALOT_OK;
 }
 
@@ -330,6 +384,11 @@ cachalot_status cachalot_member_verify(cachalot_member* member, const char* key,
       Text(key), FencingToken(token > FencingToken::kMax ? 0 : token)));
 }
 
+cachalot_status cachalot_member_drain(cachalot_member* member,
+                                      int64_t timeout_ms) {
+  return Return(member->coordinator->Drain(Timeout(timeout_ms)));
+}
+
 cachalot_status cachalot_member_leave(cachalot_member* member) {
   return Return(member->coordinator->Leave());
 }
@@ -346,24 +405,27 @@ cachalot_status cachalot_lock_acquire(cachalot_member* member, const char* key,
                                       const cachalot_lock_options* options,
                                       cachalot_lock** lock) {
   *lock = nullptr;
-  absl::StatusOr<Terms> terms = ToTerms(options);
+  const auto entry = std::make_shared<cachalot_queue::Entry>();
+  absl::StatusOr<Terms> terms = ToTerms(options, entry);
   if (!terms.ok()) return Return(terms.status());
   return Return(member->coordinator->Lock(Text(key), terms->ttl,
                                           std::move(terms->options)),
-                lock);
+                entry, lock);
 }
 
 cachalot_call* cachalot_lock_begin(cachalot_member* member, const char* key,
                                    const cachalot_lock_options* options) {
   auto* const call = new cachalot_call;
-  const auto done = [answer = call->answer](absl::StatusOr<HeldLock> lock) {
-    answer->Set(std::move(lock));
-  };
-  absl::StatusOr<Terms> terms = ToTerms(options);
+  absl::StatusOr<Terms> terms = ToTerms(options, call->entry);
   if (!terms.ok()) {
-    done(terms.status());
+    call->answer->Set(terms.status());
     return call;
   }
+  const auto done = [answer = call->answer,
+                     entry = call->entry](absl::StatusOr<HeldLock> lock) {
+    answer->Set(std::move(lock));
+    entry->Notify();
+  };
   terms->options.stop = call->stop.get_token();
   member->coordinator->LockAsync(Text(key), terms->ttl,
                                  std::move(terms->options), done);
@@ -382,18 +444,14 @@ cachalot_status cachalot_call_wait(cachalot_call* call, int64_t timeout_ms,
   cachalot_call::Answer& answer = *call->answer;
   std::unique_lock<std::mutex> guard(answer.mutex);
   const auto is_answered = [&answer] { return answer.lock.has_value(); };
-  if (timeout_ms < 0 || timeout_ms > kLongestWaitMs) {
-    answer.is_there.wait(guard, is_answered);
-  } else if (!answer.is_there.wait_for(
-                 guard, std::chrono::milliseconds(timeout_ms), is_answered)) {
+  if (!AwaitSignal(answer.is_there, guard, timeout_ms, is_answered))
     return CACHALOT_OK;
-  }
   *is_done = 1;
   return Return(
       std::exchange(*answer.lock,
                     absl::FailedPreconditionError(
                         "the lock of this call was already retrieved")),
-      lock);
+      call->entry, lock);
 }
 
 void cachalot_call_destroy(cachalot_call* call) {
@@ -454,3 +512,39 @@ cachalot_status cachalot_lock_hand_over(cachalot_lock* lock, const char* heir,
 }
 
 void cachalot_lock_destroy(cachalot_lock* lock) { delete lock; }
+
+// --- Queues ------------------------------------------------------------------
+
+cachalot_queue* cachalot_queue_create() { return new cachalot_queue; }
+
+void cachalot_queue_add_call(cachalot_queue* queue, cachalot_call* call,
+                             uint64_t id) {
+  if (queue->process == getpid() && call->process == getpid())
+    call->entry->Set(*queue, id);
+}
+
+// The lock of a parent process is lost, and so has no more news.
+void cachalot_queue_add_lock(cachalot_queue* queue, cachalot_lock* lock,
+                             uint64_t id) {
+  if (queue->process != getpid()) return;
+  cachalot_queue::Entry unused;
+  const bool is_closed =
+      lock->held.loss_reason() == cachalot::LossReason::kClosed;
+  (is_closed ? unused : *lock->entry).Set(*queue, id);
+}
+
+uint64_t cachalot_queue_take(cachalot_queue* queue, int64_t timeout_ms) {
+  if (queue->process != getpid()) return 0;
+  cachalot_queue::Ids& ids = *queue->ids;
+  std::unique_lock<std::mutex> guard(ids.mutex);
+  const auto has_ids = [&ids] { return !ids.ids.empty(); };
+  if (!AwaitSignal(ids.has_ids, guard, timeout_ms, has_ids)) return 0;
+  const uint64_t id = ids.ids.front();
+  ids.ids.pop_front();
+  return id;
+}
+
+void cachalot_queue_destroy(cachalot_queue* queue) {
+  // In a child of fork(), the destructor would wait for the parent's threads.
+  if (queue != nullptr && queue->process == getpid()) delete queue;
+}

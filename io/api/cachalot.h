@@ -44,6 +44,7 @@ extern "C" {
 typedef struct cachalot_member cachalot_member;
 typedef struct cachalot_lock cachalot_lock;
 typedef struct cachalot_call cachalot_call;
+typedef struct cachalot_queue cachalot_queue;
 
 /* What the C++ library says with absl::StatusCode, under the same numbers. */
 typedef enum cachalot_status {
@@ -106,7 +107,8 @@ typedef struct cachalot_member_options {
   const char* crl_file;
   const char* record_dir;
   /* "debug", "info", "warning" or "error": the member keeps its log from this
-   * level up for cachalot_member_read_log(). NULL: it keeps none. */
+   * level up for cachalot_member_read_log(). NULL: it keeps none, and writes
+   * warnings to standard error. */
   const char* log_level;
   /* "auto", "never" or "prefer": --vote of the agent. NULL: "auto". */
   const char* vote;
@@ -137,14 +139,23 @@ cachalot_status cachalot_member_verify(cachalot_member* member, const char* key,
  * never waits. Only the latest 1024 lines are kept. */
 int32_t cachalot_member_read_log(cachalot_member* member, char* line,
                                  size_t size);
-/* Releases all locks and leaves the cluster. Then only destroying it is of
- * use. */
+/* Shuts down without disturbing the holders. From now on, it refuses a lock
+ * unless the request names a held one in `holding`. After the last release it
+ * shuts down. After `timeout_ms` (below 0: never) it tells the remaining
+ * holders to stop, and returns CACHALOT_DEADLINE_EXCEEDED; their locks pass on
+ * only at their release or the end of their validity. */
+cachalot_status cachalot_member_drain(cachalot_member* member,
+                                      int64_t timeout_ms);
+/* Tells each holder that its lock is lost, waits until the lock is released or
+ * its validity has ended, and leaves the cluster. So release your own locks
+ * first. Then only destroying the member is of use. */
 cachalot_status cachalot_member_leave(cachalot_member* member);
 /* The same for the end of the process. With `data_dir` it keeps its place and
  * its vote, and the next process with that directory goes on as this member. */
 cachalot_status cachalot_member_shutdown(cachalot_member* member);
 /* Ends it without leaving, if it has not left: its locks are lost at once, and
- * free for others when its session ends. NULL: nothing. */
+ * free for others when its session ends. Those of a client are free when its
+ * last cachalot_lock is destroyed or their leases end. NULL: nothing. */
 void cachalot_member_destroy(cachalot_member* member);
 
 /* --- Locks ---------------------------------------------------------------- */
@@ -171,7 +182,7 @@ typedef struct cachalot_lock_options {
    * <cachalot/engine/demand.h>. */
   const char* mode;
   /* Not 0: the lock is a semaphore with so many permits, 65535 at most, and
-   * this takes `takes` of them, 0: one. All must say the same number. */
+   * this takes `takes` of them, 0: one. */
   uint32_t permits;
   uint32_t takes;
   /* The tokens of locks of this member that the caller has and keeps while it
@@ -252,6 +263,26 @@ cachalot_status cachalot_lock_hand_over(cachalot_lock* lock, const char* heir,
 /* Gives the lock up, if that was not done, without waiting. Waits for a call of
  * `on_change` that runs in another thread. NULL: nothing. */
 void cachalot_lock_destroy(cachalot_lock* lock);
+
+/* --- Queues --------------------------------------------------------------- */
+
+/* With a queue, one thread waits for any number of calls and locks. Unlike
+ * `on_change`, it cannot delay the member's thread. Never NULL, and to be
+ * destroyed. */
+cachalot_queue* cachalot_queue_create(void);
+/* The queue gets `id`, which is not 0, once at this call. Then it gets `id`
+ * when the call is answered, and whenever `on_change` of its lock would come. A
+ * call or a lock has one queue at a time. */
+void cachalot_queue_add_call(cachalot_queue* queue, cachalot_call* call,
+                             uint64_t id);
+void cachalot_queue_add_lock(cachalot_queue* queue, cachalot_lock* lock,
+                             uint64_t id);
+/* Removes and returns the oldest id. Waits `timeout_ms` at most, below 0
+ * without end, and then returns 0. In a child of fork() it returns 0 at once.
+ */
+uint64_t cachalot_queue_take(cachalot_queue* queue, int64_t timeout_ms);
+/* Calls and locks may outlive their queue. NULL: nothing. */
+void cachalot_queue_destroy(cachalot_queue* queue);
 
 #ifdef __cplusplus
 }

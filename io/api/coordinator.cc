@@ -89,8 +89,7 @@ Coordinator::Coordinator(std::unique_ptr<CoordinatorParts> parts)
 
 Coordinator::~Coordinator() {
   if (service()->is_forked()) return;
-  // A client that stops releases its locks, so it must wait for the handles
-  // that have outlasted a drain.
+  // A drain that has timed out is still waiting for these, and then leaves.
   const bool has_holders = service()->drain().has_left_holders();
   if (!service()->work().Close() && !has_holders) return;
   WorkScope::AbandonAll(*service());
@@ -153,10 +152,9 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
       " and will keep trying"));
 }
 
-absl::StatusOr<HeldLock> Coordinator::Lock(TextView key, TimeSpan ttl,
-                                           LockOptions options) {
+LockResult Coordinator::Lock(TextView key, TimeSpan ttl, LockOptions options) {
   if (std::optional<HeldLock> lock = TakeCached(key, ttl, options)) {
-    return *std::move(lock);
+    return absl::StatusOr<HeldLock>(*std::move(lock));
   }
   return RunBlocking<absl::StatusOr<HeldLock>>(
       service(), [&](LockCallback done) {
@@ -164,8 +162,8 @@ absl::StatusOr<HeldLock> Coordinator::Lock(TextView key, TimeSpan ttl,
       });
 }
 
-absl::StatusOr<HeldLock> Coordinator::TryLock(TextView key, TimeSpan ttl,
-                                              LockOptions options) {
+LockResult Coordinator::TryLock(TextView key, TimeSpan ttl,
+                                LockOptions options) {
   options.wait = absl::ZeroDuration();
   return Lock(key, ttl, std::move(options));
 }
@@ -301,10 +299,6 @@ absl::Status Coordinator::Shutdown() {
   });
 }
 
-absl::Status Coordinator::Close() {
-  return AwaitEnd(service(), [&](StatusCallback done) {
-    End(Ending::kClose, {}, std::move(done));
-  });
-}
+absl::Status Coordinator::Close() { return Shutdown(); }
 
 }  // namespace cachalot

@@ -3,7 +3,6 @@
 
 #include <memory>
 #include <stop_token>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -17,6 +16,7 @@
 #include "io/api/async_coordinator.h"
 #include "io/api/coordinator_options.h"
 #include "io/api/held_lock.h"
+#include "io/api/lock_result.h"
 #include "io/api/run_result.h"
 #include "io/api/text_view.h"
 #include "io/api/time_span.h"
@@ -79,12 +79,9 @@ class Coordinator : public AsyncCoordinator {
   // These wait for what LockAsync() and the others call back with; the same
   // arguments and errors. Also FailedPrecondition: in a callback.
 
-  // The lock is held only while the result exists, so keep the result:
-  // `Lock(key, ttl).ok()` releases the lock at once.
-  absl::StatusOr<HeldLock> Lock(TextView key, TimeSpan ttl,
-                                LockOptions options = {});
-  absl::StatusOr<HeldLock> TryLock(TextView key, TimeSpan ttl,
-                                   LockOptions options = {});
+  // The lock is held only while the result exists. LockSet locks by key.
+  LockResult Lock(TextView key, TimeSpan ttl, LockOptions options = {});
+  LockResult TryLock(TextView key, TimeSpan ttl, LockOptions options = {});
   absl::Status Renew(TextView key, TimeSpan ttl, TextView owner);
   absl::Status Renew(TextView key, TimeSpan ttl, FencingToken token);
   absl::Status Release(TextView key, TextView owner);
@@ -111,9 +108,9 @@ class Coordinator : public AsyncCoordinator {
   // std::stop_token that trips when the lock is in danger or lost, or nothing.
   //
   // Returns what `fn` does (an absl::Status or absl::StatusOr as it is, a value
-  // in a StatusOr, nothing as OK), also if the lock was lost meanwhile: `fn` is
-  // the one to ask the token. If the lock was not granted `fn` is not called,
-  // and the error is that of Lock().
+  // in a StatusOr, nothing as OK). If the lock was lost meanwhile, Unknown
+  // replaces a success. If the lock was not granted `fn` is not called, and the
+  // error is that of Lock().
   //
   // Leave(), Shutdown(), Close() and the destructor trip the token, and wait
   // until `fn` has returned, unless `fn` itself calls them.
@@ -150,16 +147,13 @@ RunResult<Fn> Coordinator::RunUnderLock(TextView key, TimeSpan ttl,
   lock->grant_->set_implied_renewal(renewal);
   const WorkScope work(*lock);
   if (!work.status().ok()) return work.status();
-  // A release that fails is one that comes later, by the end of the lease.
-  if constexpr (std::is_void_v<decltype(CallUnderLock(fn, *lock))>) {
-    CallUnderLock(fn, *lock);
-    lock->Release().IgnoreError();
-    return absl::OkStatus();
-  } else {
-    RunResult<Fn> result = CallUnderLock(fn, *lock);
-    lock->Release().IgnoreError();
-    return result;
+  RunResult<Fn> result = ResultUnderLock(fn, *lock);
+  if (result.ok()) {
+    if (absl::Status held = work.CheckLock(); !held.ok()) result = held;
   }
+  // A release that fails is one that comes later, by the end of the lease.
+  lock->Release().IgnoreError();
+  return result;
 }
 
 }  // namespace cachalot

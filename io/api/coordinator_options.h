@@ -30,6 +30,10 @@ class ClientCodec;
 // For CoordinatorOptions::agent: $CACHALOT_AGENT, or the agent of this machine.
 inline constexpr char kDefaultAgent[] = "default";
 
+// The default of CoordinatorOptions::log. It writes warnings and errors to
+// standard error, unless that would block.
+void PrintWarnings(const LogRecord& record);
+
 // Durations are Abseil's or those of std::chrono. "Flag" names the option of
 // `cachalot agent` that has the same meaning.
 struct CoordinatorOptions {
@@ -178,7 +182,7 @@ struct CoordinatorOptions {
   // slow are dropped, counted and reported. Must not throw. The destructor
   // waits up to two seconds for queued records, and for a call under way; no
   // call follows it. Null: nothing is logged.
-  LogFunction log;
+  LogFunction log = PrintWarnings;
   // The lowest level that `log` receives.
   // Flag: --log-level.
   LogLevel log_level = LogLevel::kInfo;
@@ -265,8 +269,8 @@ struct LockOptions {
   // Wherever these headers say that no other client can hold a lock, they mean
   // in a conflicting mode.
   LockMode mode = LockMode::kExclusive;
-  // Makes the lock a semaphore with this many permits, up to 65535. All its
-  // holders must give the same number. 0: no semaphore.
+  // Makes the lock a semaphore with this many permits, up to 65535. Callers may
+  // differ on it, and each is granted only within its own. 0: no semaphore.
   uint32_t permits = 0;
   // How many of the permits this holder takes, up to `permits`.
   uint32_t takes = 1;

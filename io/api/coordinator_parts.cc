@@ -27,6 +27,7 @@
 #include "io/os/socket.h"
 #include "io/secure/certificates.h"
 #include "io/secure/openssl_check.h"
+#include "io/service/end_log.h"
 #include "io/service/service_log.h"
 #include "io/telemetry/log_event.h"
 #include "io/thin/agent_driver.h"
@@ -222,6 +223,14 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateClientParts(
 }
 
 }  // namespace
+
+void PrintWarnings(const LogRecord& record) {
+  // The watchdog prints an overrun itself before it ends the process.
+  if (record.level >= LogLevel::kWarning &&
+      record.event != LogEvent::kLeadOverrun) {
+    PrintWithoutWaiting(record.message);
+  }
+}
 
 NodeOptions ToNodeOptions(const CoordinatorOptions& options) {
   return {

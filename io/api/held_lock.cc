@@ -1,5 +1,6 @@
 #include "io/api/held_lock.h"
 
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -65,7 +66,6 @@ absl::string_view HeldLock::value(size_t number) const {
 
 absl::Duration HeldLock::remaining() const {
   if (service_->is_forked()) return absl::ZeroDuration();
-  grant_->NoteRead();
   return grant_->Remaining(service_->ReadClock().fast);
 }
 
@@ -190,6 +190,8 @@ void HeldLock::HandOverAsync(
 
 void HeldLock::EndBelief() {
   grant_->Silence();
+  // Work must learn of an expiry that only the clock shows so far.
+  if (grant_->FindWorker() != std::thread::id()) static_cast<void>(state());
   // Nobody believes in the lock from here on, whenever the release arrives.
   grant_->Lose(LossReason::kReleased);
   grant_->Trip();
@@ -201,7 +203,10 @@ bool HeldLock::PutBack() {
   return service_->cache().PutBack(*grant_);
 }
 
-void HeldLock::Detach() { grant_.reset(); }
+void HeldLock::Detach() {
+  if (grant_ != nullptr) grant_->Detach();
+  grant_.reset();
+}
 
 void HeldLock::GiveUp() {
   if (service_ != nullptr && service_->is_forked()) {

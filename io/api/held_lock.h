@@ -24,8 +24,8 @@ class LockService;
 using StatusCallback = absl::AnyInvocable<void(absl::Status)>;
 
 struct ValueOptions {
-  // The value stays when nobody holds the lock or waits for it any more, until
-  // an empty one is written or the cluster ends.
+  // This value and later ones stay when nobody holds the lock or waits for it,
+  // until an empty one is written or the cluster ends.
   bool stays = false;
   std::string key;  // one of LockOptions::also; empty: the first
 };

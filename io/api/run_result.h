@@ -50,6 +50,16 @@ template <typename Fn>
 using RunResult = typename StatusOrOf<decltype(CallUnderLock(
     std::declval<Fn&>(), std::declval<HeldLock&>()))>::Type;
 
+template <typename Fn>
+RunResult<Fn> ResultUnderLock(Fn& fn, HeldLock& lock) {
+  if constexpr (std::is_void_v<decltype(CallUnderLock(fn, lock))>) {
+    CallUnderLock(fn, lock);
+    return absl::OkStatus();
+  } else {
+    return CallUnderLock(fn, lock);
+  }
+}
+
 }  // namespace cachalot
 
 #endif  // IO_API_RUN_RESULT_H_

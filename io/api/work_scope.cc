@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
 #include "io/api/coordinator.h"
+#include "io/os/escape.h"
 #include "io/os/fork_guard.h"
 #include "io/service/exit_watch.h"
 #include "io/service/lock_service.h"
@@ -60,14 +62,14 @@ class DeferredEnds {
 
 WorkScope::WorkScope(std::shared_ptr<LockService> service)
     : service_(std::move(service)) {
-  service_->work().AddScope(thread_, this);
+  service_->work().AddScope(thread_, this, /*has_lock=*/false);
 }
 
 // Other threads can read the scope once it has been added.
 WorkScope::WorkScope(const HeldLock& lock)
     : service_(lock.service_), lock_(&lock) {
   if (!Begin(lock)) status_ = MemberIsEnding();
-  service_->work().AddScope(thread_, this);
+  service_->work().AddScope(thread_, this, /*has_lock=*/true);
 }
 
 WorkScope::~WorkScope() {
@@ -109,9 +111,20 @@ void WorkScope::AbandonAll(LockService& service) {
 
 bool WorkScope::Begin(const HeldLock& lock) {
   grant_ = lock.grant_;
-  // A member that leaves after a revocation waits for the validity, too.
-  grant_->NoteRead();
   return service_->work().BeginWork(thread_, *grant_);
+}
+
+absl::Status WorkScope::CheckLock() const {
+  if (service_->is_forked()) return service_->ClosedError();
+  static_cast<void>(grant_->Remaining(service_->ReadClock().fast));
+  const LockLoss loss = grant_->loss();
+  if (loss.reason == LossReason::kNone || loss.reason == LossReason::kReleased)
+    return absl::OkStatus();
+  return absl::UnknownError(absl::StrCat(
+      "the function has run, but the lock ", Escape(grant_->key()),
+      " was lost before it returned (", LossReasonName(loss.reason),
+      loss.text.empty() ? "" : ": ", Escape(loss.text),
+      "), so another holder may have run beside it; check its work"));
 }
 
 WorkScope* WorkScope::Outermost(LockService& service) {
@@ -168,7 +181,7 @@ absl::Status RunnerScope::status() const {
 
 bool RunnerScope::Run(const HeldLock& lock, absl::FunctionRef<void()> job) {
   const WorkScope work(lock);
-  if (!work.status().ok()) return false;
+  if (!work.status().ok() || !status().ok()) return false;
   scope_.CountAsRunner(false);
   const absl::Cleanup resume = [this] { scope_.CountAsRunner(true); };
   job();

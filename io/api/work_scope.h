@@ -29,6 +29,10 @@ class WorkScope {
   // FailedPrecondition: the member is ending, so the work must not begin.
   const absl::Status& status() const { return status_; }
 
+  // For the end of the work. Unknown: its lock was lost, other than by the
+  // work's own release.
+  absl::Status CheckLock() const;
+
   // Of this thread; null if it does no work for `service`.
   static WorkScope* Outermost(LockService& service);
   // The work has called for this end, and waits for it when it has returned.

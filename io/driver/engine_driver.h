@@ -25,6 +25,9 @@ class StepRecorder;
 // connection to an agent could implement it too.
 class EngineDriver {
  public:
+  // Who may still be working under a lock of this process.
+  enum class Holders : uint8_t { kNone, kWithHandles, kWithoutHandle };
+
   // Called on the driver's thread, within a turn. Must not block.
   class Delegate {
    public:
@@ -40,6 +43,8 @@ class EngineDriver {
     // When the delegate wants a turn, whatever else happens; Never() if it does
     // not. Asked after each turn.
     virtual FastInstant NextDeadline() const = 0;
+    // Asked when the driver stops.
+    virtual Holders FindHolders() const { return Holders::kNone; }
   };
   using Task = absl::AnyInvocable<void()>;
 

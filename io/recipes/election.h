@@ -83,8 +83,9 @@ class Election {
   // The token trips at `shutdown`, at any end of the coordinator, such as
   // Drain(), and when the leadership is in danger or lost. Lead() resigns only
   // after `work` has returned or thrown. It campaigns again if the leadership
-  // was in danger or lost, and otherwise returns the result of `work`. After a
-  // shutdown, Cancelled and FailedPrecondition count as OK.
+  // was in danger or lost, or if `work` returns the Unavailable or Unknown of a
+  // call to this coordinator. Otherwise it returns the result of `work`. After
+  // a shutdown, Cancelled and FailedPrecondition count as OK.
   //
   // If `work` has not returned when a tenth of the validity is left, or 1 s if
   // that is less, Lead() ENDS THE PROCESS with exit code 70, so that no
@@ -105,7 +106,7 @@ class Election {
   }
 
   // Campaign() and Resign() are the steps of Lead(), without its protection:
-  // Shutdown() lets a successor start while the caller still works.
+  // nothing ends a caller that works on after its leadership.
 
   // Waits until this candidate leads, in the order of arrival; at once if it
   // does, and then a leader that is no longer suspect has a new stop_token().

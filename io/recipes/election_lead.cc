@@ -1,6 +1,7 @@
 // Election::Lead().
 
 #include <condition_variable>
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -86,10 +87,16 @@ class Election::LeaderLoop {
     lock.Release();
     // If the work throws, too.
     const absl::Cleanup resign = [this] { election_.TakeLock(); };
+    const uint64_t outage_errors = service_->outage_errors();
     const absl::Status result = Work(*held, stop);
     if (service_->is_forked()) return result;
     const Belief belief = held->state();
-    if (is_ending() || (belief == Belief::kHeld && !stop.stop_requested())) {
+    // A call of the work can time out before the leadership is in danger.
+    const bool met_outage =
+        (absl::IsUnavailable(result) || absl::IsUnknown(result)) &&
+        service_->outage_errors() != outage_errors;
+    if (is_ending() ||
+        (belief == Belief::kHeld && !stop.stop_requested() && !met_outage)) {
       // A release that fails is one that comes later, by the end of the lease.
       if (belief == Belief::kHeld) held->Release().IgnoreError();
       // A drain refuses the acquires of the work with FailedPrecondition.

@@ -1,8 +1,12 @@
 #include "io/recipes/overrun_watchdog.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
+#include <ctime>
 #include <mutex>
+#include <new>
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,6 +21,26 @@ namespace {
 // A timed wait does not count a suspend, but the validity does.
 constexpr absl::Duration kWatchdogSleepMax = absl::Milliseconds(250);
 
+std::string SayOverrun(const Grant& grant, bool ends_process,
+                       absl::string_view remedy) {
+  return absl::StrCat(
+      "the work under ", Escape(grant.key()),
+      " has not returned, and its leadership is about to end",
+      ends_process ? "; ending the process before a successor starts. " : ". ",
+      remedy);
+}
+
+// From then on, the kernel ends the process whatever its threads are doing.
+bool KillProcessIn(absl::Duration time) {
+  sigevent event = {};
+  event.sigev_notify = SIGEV_SIGNAL;
+  event.sigev_signo = SIGKILL;
+  timer_t timer = {};
+  const itimerspec when = {.it_value = absl::ToTimespec(time)};
+  return timer_create(CLOCK_BOOTTIME, &event, &timer) == 0 &&
+         timer_settime(timer, 0, &when, nullptr) == 0;
+}
+
 }  // namespace
 
 OverrunWatchdog::OverrunWatchdog(std::shared_ptr<LockService> service,
@@ -26,7 +50,14 @@ OverrunWatchdog::OverrunWatchdog(std::shared_ptr<LockService> service,
     : service_(std::move(service)),
       grant_(std::move(grant)),
       stop_(std::move(stop)),
-      on_overrun_(std::move(on_overrun)) {}
+      on_overrun_(std::move(on_overrun)),
+      overrun_message_(SayOverrun(*grant_, on_overrun_ == nullptr,
+                                  "Make the work stop sooner, or raise the ttl "
+                                  "and the members' session_ttl")),
+      pause_message_(SayOverrun(*grant_, on_overrun_ == nullptr,
+                                "The process was paused or the machine "
+                                "suspended, so the work had no time to stop")) {
+}
 
 OverrunWatchdog::~OverrunWatchdog() {
   if (service_->is_forked()) {
@@ -77,32 +108,42 @@ void OverrunWatchdog::SetEndangered(bool is_endangered) {
   }));
 }
 
+LogText OverrunWatchdog::Describe(const std::string& message) const {
+  return {message,
+          {{"key", grant_->key()}, {"token", grant_->token().ToString()}}};
+}
+
 void OverrunWatchdog::React(absl::Duration left) {
-  Logger* const log = service_->driver().log();
-  LogText text = {
-      absl::StrCat(
-          "the work under ", Escape(grant_->key()),
-          " has not returned, and its leadership is about to end",
-          on_overrun_ == nullptr
-              ? "; ending the process before a successor starts. Make the work "
-                "stop sooner, or raise the ttl and the members' session_ttl"
-              : ""),
-      {{"key", grant_->key()}, {"token", grant_->token().ToString()}}};
+  // A watchdog that runs wakes before the end.
+  const std::string& message =
+      left > absl::ZeroDuration() ? overrun_message_ : pause_message_;
   if (on_overrun_ != nullptr) {
-    LogOrPrint(log, LogEvent::kLeadOverrun, std::move(text));
+    PrintWithoutWaiting(message);
+    if (Logger* const log = service_->driver().log())
+      log->Write(LogEvent::kLeadOverrun, Describe(message));
     stop_.request_stop();
     return on_overrun_();
   }
   if (VirtualThread* const thread = VirtualThread::Current())
-    return thread->ExitProcess(text.message);
+    return thread->ExitProcess(message);
+  EndProcess(message, left);
+}
+
+void OverrunWatchdog::EndProcess(const std::string& message,
+                                 absl::Duration left) {
+  const bool has_time = left > absl::ZeroDuration() && KillProcessIn(left / 2);
   // The application's log may buffer its lines, or block.
-  PrintWithoutWaiting(text.message);
-  // Only one thread may stop a log.
-  static std::mutex only_one;
-  only_one.lock();
-  if (log != nullptr) {
-    log->Write(LogEvent::kLeadOverrun, std::move(text));
-    log->Stop(std::max(left / 4, absl::ZeroDuration()));
+  PrintWithoutWaiting(message);
+  Logger* const log = service_->driver().log();
+  if (has_time && log != nullptr) {
+    // Only one thread may stop a log.
+    static std::mutex only_one;
+    only_one.lock();
+    try {
+      log->Write(LogEvent::kLeadOverrun, Describe(message));
+      log->Stop(left / 4);
+    } catch (const std::bad_alloc&) {  // NOLINT(bugprone-empty-catch)
+    }
   }
   std::_Exit(kExitCode);
 }

@@ -5,11 +5,13 @@
 #include <future>
 #include <memory>
 #include <stop_token>
+#include <string>
 #include <thread>
 
 #include "absl/status/status.h"
 #include "io/service/grant.h"
 #include "io/service/lock_service.h"
+#include "io/telemetry/log.h"
 
 namespace cachalot {
 
@@ -40,11 +42,16 @@ class OverrunWatchdog {
   void SetEndangered(bool is_endangered);
   // `left`: of the validity.
   void React(absl::Duration left);
+  [[noreturn]] void EndProcess(const std::string& message, absl::Duration left);
+  LogText Describe(const std::string& message) const;
 
   const std::shared_ptr<LockService> service_;
   const std::shared_ptr<Grant> grant_;
   std::stop_source stop_;
   const std::function<void()> on_overrun_;
+  // Prepared, because memory may have run out by the time of an overrun.
+  const std::string overrun_message_;
+  const std::string pause_message_;
   std::promise<void> end_;
   const std::future<void> has_ended_ = end_.get_future();
   bool is_endangered_ = false;  // as the service was told; of `thread_`

@@ -5,10 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "io/os/escape.h"
 
@@ -19,11 +21,11 @@ namespace cachalot {
 void PrintWithoutWaiting(absl::string_view message) {
   pollfd error = {.fd = STDERR_FILENO, .events = POLLOUT};
   if (poll(&error, 1, 0) != 1 || error.revents != POLLOUT) return;
-  std::string line = absl::StrCat("cachalot: ", message);
-  line.resize(std::min<size_t>(line.size(), PIPE_BUF - 1));
-  line += '\n';
+  std::array<char, PIPE_BUF> line;
+  const int size = absl::SNPrintF(line.data(), line.size(), "cachalot: %s\n",
+                                  message.substr(0, line.size() - 12));
   [[maybe_unused]] const ssize_t written =
-      write(STDERR_FILENO, line.data(), line.size());
+      write(STDERR_FILENO, line.data(), static_cast<size_t>(size));
 }
 
 void LogOrPrint(Logger* log, LogEvent event, LogText text) {

@@ -11,7 +11,8 @@
 // the application has set no log.
 namespace cachalot {
 
-// Writes a line to standard error, unless that would block.
+// Writes a line to standard error, unless that would block. It allocates
+// nothing.
 void PrintWithoutWaiting(absl::string_view message);
 
 // Writes to `log`, or to standard error if `log` is null.

@@ -42,10 +42,6 @@ absl::Duration Grant::LeaseRemaining(FastInstant now) {
   return std::max(left, absl::ZeroDuration());
 }
 
-void Grant::NoteRead() {
-  (is_use() ? cached_->was_read_ : was_read_).store(true);
-}
-
 Belief Grant::BeliefAt(FastInstant now) {
   if (Remaining(now) == absl::ZeroDuration()) return Belief::kLost;
   return belief_.load();

@@ -94,8 +94,6 @@ class Grant {
   // Until when nobody else gets the lock unless it is released. Unlike
   // Remaining(), a revocation does not shorten it. REQUIRES: not is_use().
   FastInstant ValidUntil() const;
-  // To be called before the application is told Remaining().
-  void NoteRead();
   // The thread in which the library runs work under the lock; none: no work.
   std::thread::id worker() const { return worker_.load(); }
   // The next use of a cached lock may begin before EndWork().
@@ -155,6 +153,9 @@ class Grant {
   // engine, is never refused: there are no more of them than grants.
   bool BeginHoldersRelease() { return !is_release_asked_.exchange(true); }
   bool is_released() const { return is_release_asked_.load(); }
+  // The holder goes on without a handle.
+  void Detach() { is_detached_ = true; }
+  bool is_detached() const { return is_detached_; }
 
   // --- For the driver's thread ----------------------------------------------
 
@@ -163,8 +164,6 @@ class Grant {
     lease_end_.store(std::max(lease_end_.load(), end.nanoseconds()));
   }
   bool is_loss_told() const { return is_loss_told_; }
-  // Of a cached grant: by any of its uses.
-  bool was_read() const { return was_read_.load(); }
   // Takes in what the engine says, and tells the holder.
   void Change(Belief belief, LossReason reason, absl::string_view text = {})
       ABSL_LOCKS_EXCLUDED(mutex_);
@@ -188,11 +187,11 @@ class Grant {
   std::atomic<int64_t> lease_end_;
   // ValidUntil() when the loss was told. The session goes on without the lock.
   std::atomic<FastInstant> end_at_loss_{FastInstant::Never()};
-  std::atomic<bool> was_read_{false};
   std::atomic<std::thread::id> worker_{};
   std::atomic<Belief> belief_{Belief::kHeld};
   std::atomic<LossReason> loss_reason_{LossReason::kNone};
   std::atomic<bool> is_release_asked_{false};
+  std::atomic<bool> is_detached_{false};
   std::atomic<bool> has_progress_{false};  // since the last renewal
   // Of the driver's thread.
   bool is_loss_told_ = false;

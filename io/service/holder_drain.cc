@@ -17,7 +17,7 @@ void HolderDrain::Begin(absl::Duration timeout, Done done) {
   callers_.insert(
       std::ranges::upper_bound(callers_, deadline, {}, &Caller::deadline),
       {deadline, std::move(done)});
-  service_.work().Close();
+  service_.work().CloseForRunners();
   if (!begun_.request_stop()) return;
   service_.EndWaits();
   service_.RecallCachedLocks();
@@ -58,12 +58,10 @@ absl::Status HolderDrain::TimeOut() {
 
 void HolderDrain::Close() {
   if (std::exchange(is_closing_, true)) return;
-  service_.Shutdown(
-      [this](const Answer& answer) {
-        is_closing_ = false;
-        Finish(ToStatus(answer));
-      },
-      /*caller=*/{}, LockService::HolderWait::kValidity);
+  service_.Shutdown([this](const Answer& answer) {
+    is_closing_ = false;
+    Finish(ToStatus(answer));
+  });
 }
 
 void HolderDrain::Finish(const absl::Status& status) {

@@ -54,9 +54,9 @@ bool IsRead(const Request& body) {
          std::holds_alternative<ListMembersRequest>(body);
 }
 
-// A runner needs this lock to record its last run while the member ends.
-bool IsJobStatus(const std::string& key) {
-  return key.ends_with(kJobStatusSuffix);
+bool IsOfOutage(const Answer& answer) {
+  return answer.outcome == Outcome::kUnknown ||
+         answer.outcome == Outcome::kUnavailable;
 }
 
 Answer Closed(Outcome outcome) { return {.outcome = outcome, .text = kClosed}; }
@@ -136,16 +136,30 @@ void LockService::Stop() {
 }
 
 Answer LockService::Ending() const {
-  return Refused(Outcome::kLeaving,
-                 drain_.has_begun()
-                     ? "this process is draining, and begins nothing new"
-                     : "this member is leaving the cluster");
+  return Refused(
+      Outcome::kLeaving,
+      drain_.has_begun()
+          ? "this process is draining, and takes a further lock only "
+            "for a caller that names its own in `holding`"
+          : "this member is leaving the cluster");
+}
+
+// A runner needs its status to record its last run. In a drain, a holder may
+// need further locks to finish.
+bool LockService::OutlastsEnding(const std::string& key, bool names_held_locks,
+                                 std::thread::id caller) {
+  if (key.ends_with(kJobStatusSuffix)) return true;
+  return !work_.is_draining() && !shutdown_.has_begun() &&
+         (names_held_locks || work_.IsUnderLock(caller));
 }
 
 void LockService::Acquire(RequestId request, AcquireRequest&& body,
                           HoldTerms&& terms, GrantCallback done) {
   if (shutdown_.has_left()) return done(Left(), nullptr);
-  if (is_ending() && !IsJobStatus(body.key)) return done(Ending(), nullptr);
+  if (is_ending() &&
+      !OutlastsEnding(body.key, !body.holding.empty(), terms.caller)) {
+    return done(Ending(), nullptr);
+  }
   if (std::string fault = FindFault(body, terms); !fault.empty()) {
     return done(Refused(Outcome::kInvalid, std::move(fault)), nullptr);
   }
@@ -159,6 +173,7 @@ void LockService::Acquire(RequestId request, AcquireRequest&& body,
                        .ttl = body.ttl,
                        .terms = std::move(terms),
                        .is_cached = body.is_cached,
+                       .names_held_locks = !body.holding.empty(),
                        .done = std::move(done)};
   });
   acquisitions_.TryEmplace(request, acquisition);
@@ -245,8 +260,16 @@ void LockService::Verify(std::string key, FencingToken token,
 void LockService::Watch(RequestId request, WatchRequest body,
                         AnswerCallback done) {
   if (is_ending()) return done(Ending());
+  const FastInstant end = ReadClock().fast + body.wait;
+  auto go_on = [this, request, body, end,
+                done = std::move(done)](Answer&& answer) mutable {
+    if (answer.outcome != Outcome::kUnavailable) return done(std::move(answer));
+    body.wait = end - ReadClock().fast;
+    if (body.wait <= absl::ZeroDuration()) return done(std::move(answer));
+    Watch(request, std::move(body), std::move(done));
+  };
   Submit({.id = request.value(), .what = std::move(body)},
-         {.done = std::move(done), .is_read = true, .is_watch = true});
+         {.done = std::move(go_on), .is_read = true, .is_watch = true});
 }
 
 void LockService::Submit(ClientRequest&& request, Question&& question) {
@@ -268,6 +291,7 @@ void LockService::CountEndangeredLeader(int change) {
 void LockService::StopWaitingFor(RequestId request) {
   Question* const question = questions_.Find(request);
   if (question == nullptr || question->is_watch) return;
+  ++outage_errors_;
   std::exchange(question->done, [](const Answer&) {})(
       {.outcome = question->is_read ? Outcome::kUnavailable : Outcome::kUnknown,
        .text = "a leadership of this process is in danger, so the call does "
@@ -364,7 +388,10 @@ void LockService::RecallCachedLocks() {
 void LockService::EndWaits() {
   std::vector<RequestId> waits;
   for (const auto& [request, acquisition] : acquisitions_) {
-    if (!IsJobStatus(acquisition.key)) waits.push_back(request);
+    if (!OutlastsEnding(acquisition.key, acquisition.names_held_locks,
+                        acquisition.terms.caller)) {
+      waits.push_back(request);
+    }
   }
   for (const auto& [request, unused] : questions_) waits.push_back(request);
   for (const RequestId request : waits) Withdraw(request);
@@ -383,35 +410,31 @@ void LockService::Leave(AnswerCallback done, std::thread::id caller) {
   FinishWork(
       caller, [this, how, done = std::move(done)](bool is_stopped) mutable {
         if (is_stopped) return done(Closed(Outcome::kUnknown));
-        Leave(std::move(done), LossReason::kLeft, how,
-              drain_.has_begun() ? HolderWait::kValidity : HolderWait::kAsTold);
+        Leave(std::move(done), TermsOfLeaveForGood(), how);
       });
 }
 
 void LockService::Leave(AnswerCallback done, bool is_forced) {
-  Leave(std::move(done), LossReason::kLeft, {.is_forced = is_forced},
-        HolderWait::kValidity);
+  Leave(std::move(done), TermsOfLeaveForGood(), {.is_forced = is_forced});
 }
 
-void LockService::Shutdown(AnswerCallback done, std::thread::id caller,
-                           HolderWait wait) {
-  // A drain has promised its holders their validity.
-  if (drain_.has_begun()) wait = HolderWait::kValidity;
-  FinishWork(caller,
-             [this, wait, done = std::move(done)](bool is_stopped) mutable {
-               if (is_stopped) return done(Closed(Outcome::kUnknown));
-               const bool keeps_log = driver_->options().keeps_log;
-               const bool cluster_goes_on =
-                   keeps_log || driver_->Status().members_alive > 1;
-               Leave(std::move(done), LossReason::kLeft,
-                     {.comes_back = keeps_log, .is_forced = !keeps_log}, wait,
-                     cluster_goes_on);
-             });
+LeaveTerms LockService::TermsOfLeaveForGood() const {
+  return {.lets_clients_move = driver_->Status().members_alive > 1};
 }
 
-void LockService::Leave(AnswerCallback done, LossReason reason,
-                        const LeaveRequested& how, HolderWait wait,
-                        bool hands_over) {
+void LockService::Shutdown(AnswerCallback done, std::thread::id caller) {
+  FinishWork(caller, [this, done = std::move(done)](bool is_stopped) mutable {
+    if (is_stopped) return done(Closed(Outcome::kUnknown));
+    const bool keeps_log = driver_->options().keeps_log;
+    const bool cluster_goes_on =
+        keeps_log || driver_->Status().members_alive > 1;
+    Leave(std::move(done), {.hands_over = cluster_goes_on},
+          {.comes_back = keeps_log, .is_forced = !keeps_log});
+  });
+}
+
+void LockService::Leave(AnswerCallback done, const LeaveTerms& terms,
+                        const LeaveRequested& how) {
   // Before any holder loses its lock.
   if (const std::string obstacle = FindObstacle(how); !obstacle.empty()) {
     if (!is_ending()) work_.Reopen();
@@ -420,24 +443,9 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
   gate_.NoteLeaving();
   const bool is_first = !shutdown_.has_begun();
   if (!shutdown_.Add(std::move(done), how)) return;
-  if (is_first) {
-    holder_wait_ = wait;
-    ScheduleWaitReport();
-  }
+  if (is_first) ScheduleWaitReport();
   custodian_.ReadClock();
-  custodian_.Step(LeaveBegun{{.reason = reason,
-                              .hands_over = hands_over,
-                              .ends_embedder = wait == HolderWait::kNone},
-                             how});
-  for (const auto& [token, grant] : grants_.all()) ReportIfUnread(*grant);
-}
-
-// A holder that reads its validity after it was told of the loss reads zero.
-void LockService::ReportIfUnread(const Grant& grant) {
-  if (holder_wait_ == HolderWait::kAsTold && grant.is_loss_told() &&
-      !grant.was_read()) {
-    custodian_.Step(ValidityUnread{grant.token()});
-  }
+  custodian_.Step(LeaveBegun{terms, how});
 }
 
 void LockService::ScheduleWaitReport() {
@@ -462,9 +470,7 @@ void LockService::ReportWait() {
 
 void LockService::ReportIfUnconfirmed(const Question& question,
                                       const Answer& answer) {
-  const bool has_failed = answer.outcome == Outcome::kUnknown ||
-                          answer.outcome == Outcome::kUnavailable;
-  if (!has_failed || question.released == nullptr) return;
+  if (!IsOfOutage(answer) || question.released == nullptr) return;
   LogOrPrint(driver_->log(), LogEvent::kEndWaiting,
              WithKeys("the shutdown has waited in vain for the cluster to "
                       "confirm the release of ",
@@ -510,7 +516,20 @@ std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
                    .values = answer.values},
                   answer.lease_end, std::move(on_change));
   if (!acquisition.is_cached) return grant;
-  return cache_.Add(std::move(grant), acquisition.ttl, std::move(of_first_use));
+  std::shared_ptr<Grant> use =
+      cache_.Add(std::move(grant), acquisition.ttl, std::move(of_first_use));
+  // It is in use, so its release ends it.
+  if (drain_.has_begun()) static_cast<void>(cache_.Recall(answer.token));
+  return use;
+}
+
+EngineDriver::Holders LockService::FindHolders() const {
+  auto holders = EngineDriver::Holders::kNone;
+  for (const auto& [token, grant] : grants_.all()) {
+    if (grant->is_detached()) return EngineDriver::Holders::kWithoutHandle;
+    if (!grant->is_released()) holders = EngineDriver::Holders::kWithHandles;
+  }
+  return holders;
 }
 
 void LockService::AbandonCalls() {
@@ -544,6 +563,7 @@ void LockService::Deliver(EmbedderEvent&& event) {
 void LockService::Deliver(AnswerRequest& answered) {
   auto& [request, answer] = answered;
   if (answer.outcome == Outcome::kWithdrawn && is_ending()) answer = Ending();
+  if (IsOfOutage(answer)) ++outage_errors_;
   if (std::optional<Question> question = questions_.Take(request)) {
     if (is_ending()) ReportIfUnconfirmed(*question, answer);
     return question->done(std::move(answer));
@@ -585,7 +605,6 @@ void LockService::Deliver(const NotifyHolder& notice) {
     grant->Change(belief, notice.reason, notice.text);
   }
   if (is_forked()) return;
-  if (is_revoked) ReportIfUnread(*grant);
   if (!grant->is_cached()) return;
   if (has_ended) return cache_.Remove(*grant);
   if (is_revoked && cache_.Recall(grant->token())) GiveBack(*grant);
@@ -610,8 +629,8 @@ void LockService::OnStanding(const AnnounceStanding& standing) {
                   standing.has_session);
   if (watcher_.on_standing != nullptr) watcher_.on_standing(standing);
   if (standing.was_kicked && !shutdown_.has_begun()) {
-    Leave([](const Answer&) {}, LossReason::kKicked, {.is_forced = true},
-          HolderWait::kValidity);
+    Leave([](const Answer&) {}, {.reason = LossReason::kKicked},
+          {.is_forced = true});
   }
 }
 
@@ -624,7 +643,7 @@ void LockService::OnLeaveRefused(const LeaveRefused& refused) {
   std::vector<AnswerCallback> callers = shutdown_.OnRefused();
   if (!shutdown_.has_begun()) {
     gate_.NoteStaying();
-    if (!drain_.has_begun()) work_.Reopen();
+    work_.Reopen();
   }
   custodian_.Step(refused);
   LogLeaveRefused(driver_->log(), refused.reason);

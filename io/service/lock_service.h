@@ -45,6 +45,7 @@ struct HoldTerms {
   bool renew = false;
   absl::Duration max_hold = absl::InfiniteDuration();
   bool must_progress = false;  // renewed only if Grant::TakeProgress()
+  std::thread::id caller;      // which may be working under another lock
 };
 
 // What is wrong with the names of a member's seeds, for people.
@@ -104,6 +105,8 @@ class LockService : private EngineDriver::Delegate,
   LockCache& cache() { return cache_; }
   WorkDrain& work() { return work_; }
   HolderDrain& drain() { return drain_; }
+  // How many calls have failed for want of an agent or a leader.
+  uint64_t outage_errors() const { return outage_errors_; }
   const Address& address() const { return address_; }
   const std::string& name() const { return name_; }
   const ProcessNames& process_names() const { return process_names_; }
@@ -128,6 +131,7 @@ class LockService : private EngineDriver::Delegate,
   }
   // kNotHeld unless `token` holds `key` at the leader.
   void Verify(std::string key, FencingToken token, AnswerCallback done);
+  // Lasts for its wait, also through an outage.
   void Watch(RequestId request, WatchRequest body, AnswerCallback done);
   // An administrator's order. First tells all holders, and waits until they
   // have released their locks or their validity has ended. kRefused if the
@@ -137,7 +141,7 @@ class LockService : private EngineDriver::Delegate,
   // Tells the work of the library to stop, except that of `caller`, and ends
   // all waits. Calls `next` when the locks of that work have ended.
   void FinishWork(std::thread::id caller, WorkDrain::Next next);
-  // Withdraws all acquires and watches.
+  // Withdraws all watches, and the acquires that an end or a drain refuses.
   void EndWaits();
   // Whether a request that is no read, such as a release, awaits its answer.
   bool HasOpenChanges() const;
@@ -149,18 +153,15 @@ class LockService : private EngineDriver::Delegate,
   // Releases each cached lock when it has no use.
   void RecallCachedLocks();
 
-  // How long a member that leaves waits for the locks of its own process.
-  enum class HolderWait { kNone, kAsTold, kValidity };
-  // These two are for the application, and begin with FinishWork().
+  // These two are for the application, and begin with FinishWork(). They then
+  // wait for the holders, as the other Leave() does.
 
-  // It is refused only if it knows that it is a voter. Of its own locks, only
-  // the validity that it has read is waited for.
+  // It is refused only if it knows that it is a voter.
   void Leave(AnswerCallback done, std::thread::id caller = {});
   // The same for a process that ends: one that keeps its log stays a member,
   // and its next process goes on. Portable grants stay with their holders,
   // unless the cluster ends with this process.
-  void Shutdown(AnswerCallback done, std::thread::id caller = {},
-                HolderWait wait = HolderWait::kNone);
+  void Shutdown(AnswerCallback done, std::thread::id caller = {});
   // Asks whoever runs this member to end it without leaving, if it has a
   // Watcher::on_stop: to the others it has died. Answer::remaining says for how
   // long they may have to wait for its locks; zero: it holds none. Refused, if
@@ -199,6 +200,7 @@ class LockService : private EngineDriver::Delegate,
     absl::Duration ttl;
     HoldTerms terms;
     bool is_cached = false;
+    bool names_held_locks = false;  // in AcquireRequest::holding
     GrantCallback done;
   };
 
@@ -216,6 +218,9 @@ class LockService : private EngineDriver::Delegate,
   // Whether acquires and watches are refused, and with which answer.
   bool is_ending() const { return work_.is_draining() || drain_.has_begun(); }
   Answer Ending() const;
+  // Whether an acquire is served although is_ending().
+  bool OutlastsEnding(const std::string& key, bool names_held_locks,
+                      std::thread::id caller);
   void StopWaitingFor(RequestId request);
   void Submit(ClientRequest&& request);
   void Submit(ClientRequest&& request, Question&& question);
@@ -225,13 +230,13 @@ class LockService : private EngineDriver::Delegate,
   void GiveBack(const Grant& grant);
   std::shared_ptr<Grant> AddGrant(RequestId request, Acquisition&& acquisition,
                                   const Answer& answer);
-  // Leaves, perhaps to come back; holders are told `reason`.
-  void Leave(AnswerCallback done, LossReason reason, const LeaveRequested& how,
-             HolderWait wait, bool hands_over = false);
+  // Leaves, perhaps to come back.
+  void Leave(AnswerCallback done, const LeaveTerms& terms,
+             const LeaveRequested& how);
+  LeaveTerms TermsOfLeaveForGood() const;
   // Empty if it may leave like that.
   std::string FindObstacle(const LeaveRequested& how) const;
   Answer StopUnlessNeeded(bool is_needed);
-  void ReportIfUnread(const Grant& grant);
   // Logs for which locks the end waits, if it still waits after a second.
   void ScheduleWaitReport();
   void ReportWait();
@@ -259,6 +264,7 @@ class LockService : private EngineDriver::Delegate,
   void OnLeft() override;
   void OnLeaveRefused(const LeaveRefused& refused) override;
   void OnTurnEnded(const Now& now) override;
+  EngineDriver::Holders FindHolders() const override;
   FastInstant NextDeadline() const override {
     return std::min(
         {custodian_.NextDeadline(), drain_.NextDeadline(), report_wait_at_});
@@ -271,6 +277,7 @@ class LockService : private EngineDriver::Delegate,
   const std::string name_;
   const ProcessNames process_names_;
   std::atomic<uint64_t> last_request_{0};
+  std::atomic<uint64_t> outage_errors_{0};
   LockCache cache_;
   WorkDrain work_;
 
@@ -282,7 +289,6 @@ class LockService : private EngineDriver::Delegate,
   Standing standing_;
   ShutdownSequence shutdown_;
   HolderDrain drain_{*this, grants_};
-  HolderWait holder_wait_ = HolderWait::kNone;
   int endangered_leaders_ = 0;
   FastInstant report_wait_at_ = FastInstant::Never();
   SeedProblems seed_problems_;

@@ -1,5 +1,6 @@
 #include "io/service/work_drain.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "io/service/exit_watch.h"
@@ -19,15 +20,16 @@ std::vector<std::shared_ptr<Grant>> LocksOfWork(const GrantTable& grants,
 
 }  // namespace
 
-void WorkDrain::AddScope(std::thread::id thread, WorkScope* scope) {
+void WorkDrain::AddScope(std::thread::id thread, WorkScope* scope,
+                         bool has_lock) {
   const absl::MutexLock lock(&mutex_);
-  scopes_.emplace(thread, scope);
+  scopes_.emplace(thread, Scope{scope, has_lock});
 }
 
 void WorkDrain::RemoveScope(std::thread::id thread, const WorkScope* scope) {
   const absl::MutexLock lock(&mutex_);
   auto entry = scopes_.lower_bound(thread);
-  while (entry->second != scope) ++entry;
+  while (entry->second.scope != scope) ++entry;
   scopes_.erase(entry);
 }
 
@@ -36,15 +38,22 @@ WorkScope* WorkDrain::FindScope(std::thread::id thread,
   if (!has_work_) return nullptr;
   const absl::MutexLock lock(&mutex_);
   auto [entry, end] = scopes_.equal_range(thread);
-  while (entry != end && !matches(entry->second)) ++entry;
-  return entry == end ? nullptr : entry->second;
+  while (entry != end && !matches(entry->second.scope)) ++entry;
+  return entry == end ? nullptr : entry->second.scope;
+}
+
+bool WorkDrain::IsUnderLock(std::thread::id thread) {
+  const absl::MutexLock lock(&mutex_);
+  const auto [first, end] = scopes_.equal_range(thread);
+  return std::any_of(first, end,
+                     [](const auto& entry) { return entry.second.has_lock; });
 }
 
 std::vector<WorkScope*> WorkDrain::ListScopes() {
   const absl::MutexLock lock(&mutex_);
   std::vector<WorkScope*> scopes;
   auto [entry, end] = scopes_.equal_range(std::this_thread::get_id());
-  for (; entry != end; ++entry) scopes.push_back(entry->second);
+  for (; entry != end; ++entry) scopes.push_back(entry->second.scope);
   return scopes;
 }
 

@@ -31,12 +31,14 @@ class WorkDrain {
   // begun, so it must not.
   bool BeginWork(std::thread::id thread, Grant& grant);
   // `thread` is where the scope began. A fiber may end it in another.
-  void AddScope(std::thread::id thread, WorkScope* scope);
+  void AddScope(std::thread::id thread, WorkScope* scope, bool has_lock);
   void RemoveScope(std::thread::id thread, const WorkScope* scope);
   // The outermost scope of `thread` that `matches`, or null. During that call,
   // no scope ends, and no other call of `matches` runs.
   WorkScope* FindScope(std::thread::id thread,
                        absl::FunctionRef<bool(WorkScope*)> matches);
+  // Whether `thread` is working under a lock.
+  bool IsUnderLock(std::thread::id thread);
   // All scopes of the calling thread.
   std::vector<WorkScope*> ListScopes();
   // A call of RunCron() counts while it is outside its job's function.
@@ -44,7 +46,10 @@ class WorkDrain {
   bool has_runners() const { return runners_ > 0; }
   // No more work begins. Returns whether any has ever begun.
   bool Close();
-  bool is_closed() const { return is_closed_; }
+  // Lead() and RunCron() begin no more work, but a granted lock may be used.
+  void CloseForRunners() { is_closed_for_runners_ = true; }
+  // In either way.
+  bool is_closed() const { return is_closed_ || is_closed_for_runners_; }
 
   // --- The driver's thread --------------------------------------------------
 
@@ -68,13 +73,19 @@ class WorkDrain {
     Next next;
   };
 
+  struct Scope {
+    WorkScope* scope;
+    bool has_lock;
+  };
+
   void NoteWork();
 
   std::atomic<bool> has_work_{false};
   std::atomic<bool> is_closed_{false};
+  std::atomic<bool> is_closed_for_runners_{false};
   std::atomic<int> runners_{0};
   absl::Mutex mutex_;
-  std::multimap<std::thread::id, WorkScope*> scopes_ ABSL_GUARDED_BY(mutex_);
+  std::multimap<std::thread::id, Scope> scopes_ ABSL_GUARDED_BY(mutex_);
   std::vector<Drain> drains_;
 };
 

@@ -69,6 +69,7 @@ class AgentDriver final : public EngineDriver, private HolderSession::Listener {
 
  private:
   void Run();
+  void End();
   void TakeTurn();
   absl::Duration TimeToWait();
   void AnnounceStanding();
@@ -141,6 +142,18 @@ void AgentDriver::Run() {
     TakeTurn();
     if (fork_guard_.IsForked()) return;
   }
+  End();
+}
+
+// Without a lifeline, the agent would free the locks at once. Each HeldLock
+// keeps this driver, and so the lifeline.
+void AgentDriver::End() {
+  // This sends the releases of the last tasks.
+  TakeTurn();
+  if (fork_guard_.IsForked()) return;
+  const Holders holders = delegate_->FindHolders();
+  if (holders == Holders::kWithoutHandle) session_->KeepLifelineUntilExit();
+  if (holders != Holders::kNone) return session_->Disconnect();
   // Validity ends before the connections do.
   const FastInstant now = ReadClock().fast;
   session_->holder().Close(now, LossReason::kClosed);

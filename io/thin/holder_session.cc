@@ -12,6 +12,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "io/os/fork_guard.h"
 #include "io/os/socket.h"
 #include "io/os/unshared.h"
 #include "io/os/wait_deadline.h"
@@ -53,8 +54,16 @@ HolderSession::HolderSession(Agents agents, const HolderOptions& options,
 
 HolderSession::~HolderSession() { End(); }
 
-void HolderSession::End() {
+void HolderSession::Disconnect() {
   while (!connections_.empty()) Close(connections_.begin()->first);
+}
+
+void HolderSession::KeepLifelineUntilExit() {
+  KeepForever(std::make_shared<FileDescriptor>(std::move(lifeline_)));
+}
+
+void HolderSession::End() {
+  Disconnect();
   lifeline_.Close();
 }
 

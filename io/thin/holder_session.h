@@ -74,6 +74,9 @@ class HolderSession {
   // While a process has this descriptor, local agents take the holder for
   // alive.
   int lifeline() const { return lifeline_.get(); }
+  // Closes the connections, but not the lifeline.
+  void Disconnect();
+  void KeepLifelineUntilExit();
   // Closes the connections and the lifeline.
   void End();
   void PrepareFork() { dialer_.PrepareFork(); }

@@ -100,7 +100,7 @@ void Agent::DeliverToEmbedder(const World& world) {
   if (undelivered_.empty()) return;
   for (EmbedderEvent& event : std::exchange(undelivered_, {})) {
     if (caller_.Owns(event)) {
-      caller_.Hear(world.Read(host_), std::move(event), notices_);
+      caller_.Hear(std::move(event), notices_);
     } else {
       embedder_.value().Hear(world, event);
     }
@@ -193,11 +193,13 @@ void Agent::ReportAudit(const World& world) {
 
 void Agent::BeginLeave(const World& world, const LeaveRequested& how,
                        bool hands_over) {
-  if (hands_over && embedder_.has_value()) embedder_->ShutDown(world);
-  Step(world.Read(host_), LeaveBegun{{standing_.was_kicked ? LossReason::kKicked
-                                                           : LossReason::kLeft,
-                                      hands_over, /*ends_embedder=*/hands_over},
-                                     how});
+  const bool was_kicked = standing_.was_kicked;
+  Step(world.Read(host_),
+       LeaveBegun{
+           {.reason = was_kicked ? LossReason::kKicked : LossReason::kLeft,
+            .hands_over = hands_over,
+            .lets_clients_move = !hands_over && !was_kicked},
+           how});
   has_work_ = true;
   due_ = world.now();
 }

@@ -55,8 +55,7 @@ bool EmbeddedCaller::Owns(const EmbedderEvent& event) const {
   return change != nullptr && grants_.contains(change->token);
 }
 
-void EmbeddedCaller::Hear(const Now& now, EmbedderEvent&& event,
-                          std::vector<Notice>& notices) {
+void EmbeddedCaller::Hear(EmbedderEvent&& event, std::vector<Notice>& notices) {
   if (auto* const answered = std::get_if<AnswerRequest>(&event)) {
     if (answered->request == RequestId()) return;  // of a withdrawal
     const auto key = acquires_.extract(answered->request);
@@ -67,11 +66,7 @@ void EmbeddedCaller::Hear(const Now& now, EmbedderEvent&& event,
   }
   auto& change = std::get<NotifyHolder>(event);
   std::tie(change.request, change.key) = grants_.at(change.token);
-  if (change.belief == Belief::kLost) {
-    grants_.erase(change.token);
-  } else if (change.reason != LossReason::kNone) {
-    step_(now, ValidityUnread{change.token});
-  }
+  if (change.belief == Belief::kLost) grants_.erase(change.token);
   notices.push_back({host_, std::move(change)});
 }
 

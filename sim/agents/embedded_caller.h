@@ -13,8 +13,7 @@
 namespace cachalot::sim {
 
 // The program that embeds a member, for the workloads and scripts that choose
-// its requests. It never reads a validity, so a member that leaves does not
-// wait for it.
+// its requests.
 class EmbeddedCaller {
  public:
   // Lower ids belong to the EmbeddedProgram of the same process.
@@ -28,8 +27,7 @@ class EmbeddedCaller {
   // Whether the event is about a request or a grant of this caller.
   bool Owns(const EmbedderEvent& event) const;
   // Adds it to `notices`. REQUIRES: Owns(event).
-  void Hear(const Now& now, EmbedderEvent&& event,
-            std::vector<Notice>& notices);
+  void Hear(EmbedderEvent&& event, std::vector<Notice>& notices);
 
  private:
   HostId host_;

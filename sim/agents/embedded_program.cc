@@ -63,9 +63,8 @@ void EmbeddedProgram::Acquire(const World& world) {
 }
 
 void EmbeddedProgram::Use(const World& world, FencingToken token, Held& held) {
-  if (held.reads_validity && !held.must_stop) {
+  if (!held.must_stop) {
     held.used_until = std::min(held.lease_end, session_end_);
-    held.was_read = true;
     FollowClock(world);
   }
   held.has_progress |= !chance_.Happens(Rate::Percent(30));
@@ -92,18 +91,11 @@ void EmbeddedProgram::FollowClock(const World& world) {
 
 void EmbeddedProgram::EndUse(const World& world, FencingToken token) {
   const auto found = held_.find(token);
-  if (found == held_.end() || !found->second.was_read) return;
+  if (found == held_.end() || !found->second.used_until.has_value()) return;
   found->second.used_until.reset();
   HolderBelief& belief = found->second.belief;
   belief.until = std::min(belief.until, world.now());
   judge_->NoteHolderBelief(world, host_, belief);
-}
-
-void EmbeddedProgram::ShutDown(const World& world) {
-  Stop();
-  for (const auto& [token, held] : held_) {
-    if (!held.must_stop) EndUse(world, token);
-  }
 }
 
 void EmbeddedProgram::Exit(const World& world) {
@@ -133,8 +125,7 @@ void EmbeddedProgram::On(const World& world, const AnswerRequest& answered) {
                  .cluster = world.node(host_)->identity().cluster,
                  .token = answer.token,
                  .keys = {{key.mapped()}}},
-      .lease_end = answer.lease_end,
-      .reads_validity = !chance_.Happens(Rate::Percent(15))};
+      .lease_end = answer.lease_end};
 }
 
 void EmbeddedProgram::On(const World& world, const NotifyHolder& notice) {
@@ -146,9 +137,7 @@ void EmbeddedProgram::On(const World& world, const NotifyHolder& notice) {
     return;
   }
   held.lease_end = std::max(held.lease_end, notice.lease_end);
-  if (notice.reason == LossReason::kNone) return;
-  held.must_stop = true;
-  if (!held.was_read) step_(world.Read(host_), ValidityUnread{notice.token});
+  held.must_stop |= notice.reason != LossReason::kNone;
 }
 
 void EmbeddedProgram::On(const World& world, const RenewalDue& due) {

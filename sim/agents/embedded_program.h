@@ -40,9 +40,6 @@ class EmbeddedProgram {
   void FollowClock(const World& world);
   // The validity of this lock has ended by the node's own clock or knowledge.
   void EndUse(const World& world, FencingToken token);
-  // It asks its member to shut down, which ends the locks that were not
-  // revoked.
-  void ShutDown(const World& world);
   void Exit(const World& world);
   // From now on it releases its locks and acquires none.
   void Stop() { is_stopped_ = true; }
@@ -53,8 +50,6 @@ class EmbeddedProgram {
     HolderBelief belief;
     FastInstant lease_end;
     std::optional<FastInstant> used_until;  // as last read, until its use ends
-    bool reads_validity = false;
-    bool was_read = false;
     bool has_progress = false;
     bool must_stop = false;
   };

@@ -328,12 +328,16 @@ mutants(
             "//engine/consensus:replicator.cc": ["copies_of_a_chunk_bring_copies"],
         },
         "//tests/engine/locks:fair_claims_test": {
+            "//engine/locks:holders.cc": [
+                "first_holder_fixes_the_size",
+                "other_permits_beside_the_holders",
+            ],
             "//engine/locks:lock.cc": [
                 "null_holder_hides_the_cache",
                 "null_holder_passes_the_queue",
             ],
             "//engine/locks:lock_table_claims.cc": ["retake_waits_for_a_delay"],
-            "//engine/types:demand.cc": ["other_permits_beside_the_holders"],
+            "//engine/locks:lock_table_encoding.cc": ["resizing_not_in_the_snapshot"],
         },
         "//tests/engine/locks:holding_test": {
             "//engine/locks:deadlock.cc": [
@@ -378,6 +382,7 @@ mutants(
             "//engine/locks:deadlock.cc": ["deadlock_through_a_kept_key_missed"],
             "//engine/locks:lock_table.cc": [
                 "only_the_first_key_renewed",
+                "plain_write_ends_staying",
                 "reader_writes_the_value",
             ],
             "//engine/locks:lock_table_claims.cc": [
@@ -723,6 +728,7 @@ mutants(
             ],
         },
         "//tests/io/judge:io_judge_test": {
+            "//engine/agent:member_leave.cc": ["shutdown_frees_the_embedders_locks"],
             "//engine/agent:waits.cc": ["unread_grant_renewed"],
             "//io/api:async_coordinator.cc": [
                 "child_stops_its_parent",
@@ -1010,6 +1016,15 @@ mutants(
         },
         "//tests/engine/node:voter_health_test": {
             "//engine/core:node_core.cc": ["last_vote_left_to_a_silent_voter"],
+        },
+        "//tests/engine/agent:departures_test": {
+            "//engine/agent:member_leave.cc": ["leave_ends_locks_that_can_move"],
+        },
+        "//tests/io/thin:ending_test": {
+            "//io/thin:agent_driver.cc": ["destroyed_client_frees_its_locks"],
+        },
+        "//tests/tools/simulation:ending_test": {
+            "//io/api:work_scope.cc": ["lost_work_succeeds"],
         },
         "//tests/engine/node:request_router_test": {
             "//engine/requests:request_router.cc": [

@@ -37,6 +37,7 @@ genrule(
     )
     for page, header, program in [
         ("cpp", "keeping", "awaiting"),
+        ("cpp", "keeping", "by_key"),
         ("cpp", "keeping", "keeping"),
         ("cpp", "keeping", "upgrade"),
         ("cpp", "keeping", "watching"),
@@ -68,6 +69,7 @@ room_tests(
     helpers = [
         "awaiting.cc",
         "backup.cc",
+        "by_key.cc",
         "fencing.cc",
         "fencing.h",
         "files.cc",

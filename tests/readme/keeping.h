@@ -16,6 +16,7 @@ absl::StatusOr<cachalot::HeldLock> KeepShard(cachalot::Coordinator& coordinator,
                                              std::stop_token shutdown);
 absl::Status Lead(cachalot::Coordinator& coordinator, std::stop_token shutdown);
 absl::Status GiveWay(cachalot::Coordinator& coordinator);
+absl::Status LockByKey(cachalot::Coordinator& coordinator);
 
 // What they use.
 class Page {

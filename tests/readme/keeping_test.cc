@@ -60,7 +60,9 @@ TEST_F(KeepingTest, TheShardIsKept) {
     EXPECT_TRUE(absl::IsCancelled(
         KeepShard(*coordinator_, shutdown.get_token()).status()));
   }
-  EXPECT_TRUE(coordinator_->Lock("shard-7", absl::Seconds(1)).ok());
+  EXPECT_TRUE(absl::StatusOr<cachalot::HeldLock>(
+                  coordinator_->Lock("shard-7", absl::Seconds(1)))
+                  .ok());
 }
 
 TEST_F(KeepingTest, TheLeaderLeads) {
@@ -69,11 +71,17 @@ TEST_F(KeepingTest, TheLeaderLeads) {
   EXPECT_EQ(OwnerOf("election/scheduler"), "not held");
 }
 
+TEST_F(KeepingTest, TheThreePlainCallsWork) {
+  EXPECT_EQ(LockByKey(*member), absl::OkStatus());
+}
+
 TEST_F(KeepingTest, TheHolderGivesWay) {
   const cachalot::EventCursor before = member->Get("shard")->cursor;
   auto holds = std::async([] { return GiveWay(*member); });
   ASSERT_TRUE(member->Watch("shard", {.from = before}).ok());
-  EXPECT_EQ(member->Lock("shard", absl::Seconds(30))->value(),
+  EXPECT_EQ(absl::StatusOr<cachalot::HeldLock>(
+                member->Lock("shard", absl::Seconds(30)))
+                ->value(),
             "go on at page 17");
   EXPECT_TRUE(holds.get().ok());
 }
@@ -84,7 +92,9 @@ TEST_F(KeepingTest, TheReaderBecomesAWriter) {
   EXPECT_EQ(holder, "2 grants");
   // A destructor does not wait for its release: a listing may overtake that,
   // but the next request for the key does not.
-  EXPECT_EQ(coordinator_->TryLock("page", absl::Seconds(30)).status(),
+  EXPECT_EQ(absl::StatusOr<cachalot::HeldLock>(
+                coordinator_->TryLock("page", absl::Seconds(30)))
+                .status(),
             absl::OkStatus());
 }
 

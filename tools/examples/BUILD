@@ -1,6 +1,7 @@
 load("//tools/build:room.bzl", "room")
 
-# Programs that show what locks do: //tools:demo and //tools:time_lock.
+# Programs that show what locks do: //tools:demo, //tools:lock_by_key and
+# //tools:time_lock.
 
 room(
     name = "lock_time",
@@ -20,6 +21,17 @@ room(
         "//io/api",
         "//io/os",
         "//tools/base",
+    ],
+)
+
+room(
+    name = "lock_by_key_main",
+    srcs = ["lock_by_key.cc"],
+    hdrs = [],
+    alwayslink = True,
+    deps = [
+        "//io/api",
+        "//io/recipes",
     ],
 )
 

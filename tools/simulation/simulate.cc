@@ -250,6 +250,7 @@ class Campaign {
 CoordinatorOptions SimulationOptions::DurableMember() {
   CoordinatorOptions member;
   member.data_dir = "data";
+  member.log = nullptr;  // the page has the warnings
   return member;
 }
 

@@ -194,10 +194,46 @@ TEST_F(AgentLeavingTest, AnAgentThatStaysRepeatsNoRevocation) {
   EXPECT_TRUE(submitted().empty());
 }
 
-TEST_F(AgentLeavingTest, AProcessThatEndsWaitsForItsClients) {
+TEST_F(AgentLeavingTest, TheLockOfAScriptDoesNotDelayALeave) {
   Hold();
-  custodian_.Step(now_, LeaveBegun{{.ends_embedder = true}});
+  custodian_.Step(now_, LeaveBegun{{.lets_clients_move = true}});
+  EXPECT_TRUE(custodian_.AsksToLeave(now_));
+  EXPECT_TRUE(submitted().empty());
+}
+
+TEST_F(AgentLeavingTest, AClientThatMovesOrIsPausedKeepsItsLock) {
+  for (const bool moves : {true, false}) {
+    Start({});
+    Greet(kOwn, /*is_concurrent=*/true);
+    Hold();
+    const uint64_t notices = Listen(kOwn);
+    custodian_.Step(now_, LeaveBegun{{.lets_clients_move = true}});
+    Pass(absl::Seconds(2));
+    EXPECT_FALSE(custodian_.AsksToLeave(now_));
+    moves ? Close(kOwn) : Pass(absl::Seconds(2));
+    EXPECT_TRUE(custodian_.AsksToLeave(now_));
+    EXPECT_FALSE(replies_.contains(notices));
+    EXPECT_TRUE(submitted().empty());
+  }
+}
+
+TEST_F(AgentLeavingTest, AClientThatStaysMustReleaseItsLock) {
+  Greet(kOwn, /*is_concurrent=*/true);
+  Hold();
+  const uint64_t notices = Listen(kOwn);
+  custodian_.Step(now_, LeaveBegun{{.lets_clients_move = true}});
+  EXPECT_EQ(custodian_.NextDeadline().fast, now_.fast + absl::Seconds(4));
+  Pass(absl::Milliseconds(3900));
+  Greet(kOwn, /*is_concurrent=*/true);
+  EXPECT_FALSE(replies_.contains(notices));
+  Pass(absl::Milliseconds(100));
+  EXPECT_EQ(replies_.at(notices).leases.at(0).loss, LossReason::kLeft);
+  Pass(kTimeout - absl::Milliseconds(1));
   EXPECT_FALSE(custodian_.AsksToLeave(now_));
+  EXPECT_TRUE(submitted().empty());
+  Name(kOwn, kRelease, 7);
+  Complete();
+  EXPECT_TRUE(custodian_.AsksToLeave(now_));
 }
 
 TEST_F(AgentLeavingTest, OnlyALockThatEndsWithTheMemberIsLoggedAsLost) {

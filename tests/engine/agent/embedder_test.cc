@@ -194,26 +194,17 @@ TEST_F(EmbedderTest, TheNodeReleasesALockThatHasExpired) {
   EXPECT_EQ(custodian_.grant_count(), 0);
 }
 
-TEST_F(EmbedderTest, ALeaveWaitsForTheValidityThatWasRead) {
-  for (const bool was_read : {true, false}) {
+TEST_F(EmbedderTest, EveryEndOfTheMemberWaitsForTheValidity) {
+  for (const LeaveTerms terms : {LeaveTerms(), LeaveTerms{.hands_over = true},
+                                 LeaveTerms{.lets_clients_move = true}}) {
     Start({});
     Hold();
-    custodian_.Step(now_, LeaveBegun());
+    custodian_.Step(now_, LeaveBegun{terms});
     Pass(LeaseOptions().leave_timeout);
     EXPECT_EQ(notices_.at(0).reason, LossReason::kLeft);
     EXPECT_FALSE(custodian_.AsksToLeave(now_));
-    was_read ? PassToDeadline() : custodian_.Step(now_, ValidityUnread{token_});
+    PassToDeadline();
     EXPECT_TRUE(custodian_.AsksToLeave(now_));
-  }
-}
-
-TEST_F(EmbedderTest, AProcessThatEndsWaitsOnlyForLocksThatWereRevoked) {
-  for (const bool is_revoked : {false, true}) {
-    Start({});
-    Hold();
-    if (is_revoked) Notify(Belief::kSuspect, LossReason::kRevoked);
-    custodian_.Step(now_, LeaveBegun{{.ends_embedder = true}});
-    EXPECT_EQ(custodian_.AsksToLeave(now_), !is_revoked);
   }
 }
 

@@ -15,6 +15,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/members.h"
 
 namespace cachalot {
@@ -124,7 +125,7 @@ TEST(AwaitTest, ACoroutineThatIsGoneWaitsNoMore) {
   tasks.AwaitAndRunOne();  // though the lock is still held
   EXPECT_TRUE(absl::IsUnknown(seen.status)) << seen.status;
   EXPECT_TRUE(held->Release().ok());
-  EXPECT_TRUE(member->Lock("key", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(member->Lock("key", LongTtl())).ok());
 }
 
 }  // namespace

@@ -64,6 +64,48 @@ TEST_F(CApiTest, TakesRenewsAndReleasesALock) {
   cachalot_lock_destroy(first);
 }
 
+TEST(CDrainTest, ServesOnlyHoldersUntilTheLastRelease) {
+  cachalot_member* const member = Found();
+  cachalot_lock* first = nullptr;
+  ASSERT_EQ(cachalot_lock_acquire(member, "a", nullptr, &first), CACHALOT_OK);
+  std::jthread drain(
+      [&] { EXPECT_EQ(cachalot_member_drain(member, 60'000), CACHALOT_OK); });
+  // The drain refuses this wait, or ends it.
+  cachalot_lock* second = nullptr;
+  EXPECT_EQ(cachalot_lock_acquire(member, "a", nullptr, &second),
+            CACHALOT_FAILED_PRECONDITION);
+  const uint64_t token = cachalot_lock_token(first);
+  const cachalot_lock_options holding = {
+      .size = sizeof(holding), .holding = &token, .holding_count = 1};
+  EXPECT_EQ(cachalot_lock_acquire(member, "b", &holding, &second), CACHALOT_OK);
+  EXPECT_GT(cachalot_lock_remaining_ns(first), 0);
+  cachalot_lock_destroy(second);
+  cachalot_lock_destroy(first);
+  drain.join();
+  cachalot_member_destroy(member);
+}
+
+TEST_F(CApiTest, AQueueReportsAnswersAndLosses) {
+  cachalot_queue* const queue = cachalot_queue_create();
+  cachalot_lock* const first = Take("queued");
+  const cachalot_lock_options options = {.size = sizeof(options),
+                                         .ttl_ms = 300};
+  cachalot_call* const call = cachalot_lock_begin(member_, "queued", &options);
+  cachalot_queue_add_call(queue, call, 7);
+  EXPECT_EQ(cachalot_queue_take(queue, 0), 7);
+  EXPECT_EQ(cachalot_queue_take(queue, 20), 0);
+  cachalot_lock_destroy(first);
+  EXPECT_EQ(cachalot_queue_take(queue, 30'000), 7);
+  int32_t is_done = 0;
+  cachalot_lock* second = nullptr;
+  ASSERT_EQ(cachalot_call_wait(call, 0, &is_done, &second), CACHALOT_OK);
+  ASSERT_EQ(is_done, 1);
+  EXPECT_EQ(cachalot_queue_take(queue, 30'000), 7);
+  cachalot_queue_destroy(queue);
+  cachalot_lock_destroy(second);
+  cachalot_call_destroy(call);
+}
+
 TEST_F(CApiTest, DoesNotWaitForALockIfToldSo) {
   cachalot_lock* const held = Take("a");
   cachalot_lock_options options = {.size = sizeof(options), .wait_ms = -1};

@@ -11,6 +11,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/members.h"
 
 namespace cachalot {
@@ -48,7 +49,7 @@ std::vector<LogEvent> TellAt(LogLevel level) {
   std::unique_ptr<Coordinator> member = StartFounder(std::move(options));
   absl::StatusOr<HeldLock> lock = member->Lock("k", LongTtl());
   EXPECT_TRUE(lock.ok()) << lock.status();
-  EXPECT_FALSE(member->TryLock("k", LongTtl()).ok());
+  EXPECT_FALSE(Briefly(member->TryLock("k", LongTtl())).ok());
   EXPECT_TRUE(lock->Renew(LongTtl()).ok());
   EXPECT_TRUE(lock->Release().ok());
   EXPECT_TRUE(member->Leave().ok());

@@ -19,6 +19,7 @@
 #include "io/os/socket.h"
 #include "tests/runner/needs.h"
 #include "tests/runner/socket_path.h"
+#include "tests/io/testing/briefly.h"
 
 namespace cachalot {
 namespace {
@@ -140,7 +141,7 @@ TEST_P(BothModesTest, ATryIsRefusedNamingTheHolder) {
   const absl::StatusOr<HeldLock> lock =
       member(0).Lock("key", LongTtl(), options);
   ASSERT_TRUE(lock.ok()) << lock.status();
-  const absl::Status refused = member(1).TryLock("key", LongTtl()).status();
+  const absl::Status refused = Briefly(member(1).TryLock("key", LongTtl())).status();
   EXPECT_TRUE(absl::IsAlreadyExists(refused)) << refused;
   EXPECT_TRUE(IsRefused(refused));
   EXPECT_TRUE(absl::StrContains(refused.message(), member(0).name()))
@@ -155,7 +156,7 @@ TEST_P(BothModesTest, AWaitEnds) {
   LockOptions options;
   options.wait = absl::Milliseconds(50);
   const absl::Status status =
-      member(1).Lock("key", LongTtl(), options).status();
+      Briefly(member(1).Lock("key", LongTtl(), options)).status();
   EXPECT_TRUE(absl::IsDeadlineExceeded(status)) << status;
 }
 
@@ -186,7 +187,7 @@ TEST_P(BothModesTest, ASecondLockInTheSameProcessWaitsLikeAnybody) {
   Start();
   absl::StatusOr<HeldLock> first = member(0).Lock("key", LongTtl());
   ASSERT_TRUE(first.ok());
-  const absl::Status second = member(0).TryLock("key", LongTtl()).status();
+  const absl::Status second = Briefly(member(0).TryLock("key", LongTtl())).status();
   EXPECT_TRUE(absl::IsAlreadyExists(second)) << second;
 }
 
@@ -206,8 +207,8 @@ TEST_P(BothModesTest, OwnersDoNotShareALockByAccident) {
 
 TEST_P(BothModesTest, DestructionReleasesAndDetachmentKeeps) {
   Start();
-  { ASSERT_TRUE(member(0).Lock("dropped", LongTtl()).ok()); }
-  EXPECT_TRUE(member(1).Lock("dropped", LongTtl()).ok());
+  { ASSERT_TRUE(Briefly(member(0).Lock("dropped", LongTtl())).ok()); }
+  EXPECT_TRUE(Briefly(member(1).Lock("dropped", LongTtl())).ok());
   FencingToken kept;
   {
     absl::StatusOr<HeldLock> lock = member(0).Lock("kept", LongTtl());
@@ -216,7 +217,7 @@ TEST_P(BothModesTest, DestructionReleasesAndDetachmentKeeps) {
     lock->Detach();
   }
   EXPECT_TRUE(
-      absl::IsAlreadyExists(member(1).TryLock("kept", LongTtl()).status()));
+      absl::IsAlreadyExists(Briefly(member(1).TryLock("kept", LongTtl())).status()));
   EXPECT_TRUE(member(0).Release("kept", kept).ok());
 }
 
@@ -283,9 +284,9 @@ TEST_P(BothModesTest, LeavingFreesLocksAtOnce) {
   EXPECT_EQ(lock->loss_reason(), LossReason::kLeft);
   LockOptions options;
   options.wait = absl::Seconds(5);  // the session's lease is twice as long
-  EXPECT_TRUE(member(0).Lock("key", LongTtl(), options).ok());
+  EXPECT_TRUE(Briefly(member(0).Lock("key", LongTtl(), options)).ok());
   EXPECT_TRUE(
-      absl::IsFailedPrecondition(member(2).Lock("other", LongTtl()).status()));
+      absl::IsFailedPrecondition(Briefly(member(2).Lock("other", LongTtl())).status()));
   EXPECT_TRUE(member(2).Leave().ok());
 }
 
@@ -325,7 +326,7 @@ TEST_P(BothModesTest, AWithdrawnWaiterIsCancelledAndNeverGranted) {
   ASSERT_TRUE(is_done.WaitForNotificationWithTimeout(LongWait()));
   EXPECT_TRUE(absl::IsCancelled(status)) << status;
   ASSERT_TRUE(lock->Release().ok());
-  EXPECT_TRUE(member(2).Lock("key", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(member(2).Lock("key", LongTtl())).ok());
 }
 
 TEST_P(BothModesTest, CallbacksMayCallOnButNotBlock) {
@@ -379,15 +380,15 @@ TEST_P(BothModesTest, RefusesWhatBreaksALimit) {
   Start();
   for (const std::string& key : {std::string(), std::string(1025, 'x')}) {
     EXPECT_TRUE(
-        absl::IsInvalidArgument(member(0).Lock(key, LongTtl()).status()));
+        absl::IsInvalidArgument(Briefly(member(0).Lock(key, LongTtl())).status()));
   }
   for (const absl::Duration ttl :
        {absl::ZeroDuration(), -absl::Seconds(1), absl::Milliseconds(99),
         absl::Hours(25), absl::InfiniteDuration()}) {
-    EXPECT_TRUE(absl::IsInvalidArgument(member(0).Lock("key", ttl).status()))
+    EXPECT_TRUE(absl::IsInvalidArgument(Briefly(member(0).Lock("key", ttl)).status()))
         << ttl;
   }
-  EXPECT_TRUE(member(0).Lock(std::string(1024, 'x'), LongTtl()).ok());
+  EXPECT_TRUE(Briefly(member(0).Lock(std::string(1024, 'x'), LongTtl())).ok());
 }
 
 TEST_F(CoordinatorTest, SurvivesGarbageOnItsPort) {
@@ -401,7 +402,7 @@ TEST_F(CoordinatorTest, SurvivesGarbageOnItsPort) {
   ASSERT_EQ(send(stream.get(), "\7\0\0\0garbage", 11, MSG_NOSIGNAL), 11);
   PollUntil([&] { return member(0).GetStatus(); },
             [](const auto& status) { return status->undecodable >= 2; });
-  EXPECT_TRUE(member(0).Lock("key", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(member(0).Lock("key", LongTtl())).ok());
 }
 
 TEST_F(CoordinatorTest, LeftoversOfAClosedMemberFail) {
@@ -501,7 +502,7 @@ TEST(CoordinatorCreateTest, SpeaksIpv6) {
   const auto other = Coordinator::Create(std::move(joiner));
   ASSERT_TRUE(other.ok()) << other.status();
   ASSERT_TRUE((*other)->Connect(LongWait()).ok());
-  EXPECT_TRUE((*other)->Lock("key", LongTtl()).ok());
+  EXPECT_TRUE(Briefly((*other)->Lock("key", LongTtl())).ok());
 }
 
 TEST(CoordinatorCreateTest,

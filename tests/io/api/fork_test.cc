@@ -24,6 +24,7 @@
 #include "io/api/held_lock.h"
 #include "io/os/fork_guard.h"
 #include "io/os/forked_child.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/members.h"
 
 // What a child of fork() may do with what it inherited: nothing.
@@ -85,9 +86,9 @@ struct Cluster {
     EXPECT_EQ(lock->state(), Belief::kHeld);
     EXPECT_GT(lock->remaining(), absl::ZeroDuration());
     EXPECT_TRUE(lock->Renew(LongTtl()).ok());
-    EXPECT_TRUE(
-        absl::IsAlreadyExists(second->TryLock("key", LongTtl()).status()));
-    EXPECT_TRUE(second->Lock("other", LongTtl()).ok());
+    EXPECT_TRUE(absl::IsAlreadyExists(
+        Briefly(second->TryLock("key", LongTtl())).status()));
+    EXPECT_TRUE(Briefly(second->Lock("other", LongTtl())).ok());
     EXPECT_TRUE(first->GetMembers().ok());
     EXPECT_TRUE(changes.all().empty());
   }
@@ -137,8 +138,8 @@ std::string CheckCalls(Cluster& cluster) {
   Coordinator& member = *cluster.first;
   HeldLock& lock = *cluster.lock;
   expect_refused("Connect", member.Connect(LongWait()));
-  expect_refused("Lock", member.Lock("new", LongTtl()).status());
-  expect_refused("TryLock", member.TryLock("new", LongTtl()).status());
+  expect_refused("Lock", Briefly(member.Lock("new", LongTtl())).status());
+  expect_refused("TryLock", Briefly(member.TryLock("new", LongTtl())).status());
   expect_refused("Renew", member.Renew("key", LongTtl(), "me"));
   expect_refused("Release", member.Release("key", "me"));
   expect_refused("Release", member.Release("key", lock.token()));
@@ -208,7 +209,7 @@ TEST(ForkTest, AChildMayHaveAMemberOfItsOwn) {
   Child child([&]() -> std::string {
     const auto own =
         StartFounder(Member({cluster.first->address().ToString()}));
-    const absl::Status taken = own->TryLock("key", LongTtl()).status();
+    const absl::Status taken = Briefly(own->TryLock("key", LongTtl())).status();
     if (!absl::IsAlreadyExists(taken)) return taken.ToString();
     return std::string(own->Leave().message());
   });

@@ -27,6 +27,7 @@
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
 #include "io/service/status_codes.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/members.h"
 
 namespace {
@@ -124,8 +125,9 @@ TEST(LifeCycleTest, BlockingCallsAreAnsweredByTheDestruction) {
       [&reference] { return reference.GetLocks().status(); }));
   readers.push_back(std::make_unique<Waiter>(
       [&reference] { return reference.GetMembers().status(); }));
-  Waiter locker(
-      [&reference] { return reference.Lock("key", LongTtl()).status(); });
+  Waiter locker([&reference] {
+    return Briefly(reference.Lock("key", LongTtl())).status();
+  });
   member.reset();
   for (auto& reader : readers) {
     const absl::Status status = reader->Join();
@@ -160,7 +162,7 @@ TEST(LifeCycleTest, ConnectAfterLeavingIsRefusedAtOnce) {
   const auto member = StartFounder();
   Waiter waiter([&member] {
     const auto held = member->Lock("key", LongTtl());
-    return member->Lock("key", LongTtl()).status();
+    return Briefly(member->Lock("key", LongTtl())).status();
   });
   ASSERT_TRUE(member->Leave().ok());
   EXPECT_TRUE(absl::IsFailedPrecondition(waiter.Join()));

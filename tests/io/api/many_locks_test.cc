@@ -17,6 +17,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/members.h"
 
 // Limits on what callers may have open, and locks that renew themselves.
@@ -41,13 +42,14 @@ TEST(LimitsTest, AnOwnerHasItsShareOfLocks) {
   for (const char* key : {"a", "b"}) {
     locks.push_back(member->Lock(key, LongTtl(), OwnedBy("one")).value());
   }
-  ExpectExhausted(member->TryLock("c", LongTtl(), OwnedBy("one")).status(),
-                  "owner \"one\"");
-  EXPECT_TRUE(member->TryLock("c", LongTtl(), OwnedBy("two")).ok());
+  ExpectExhausted(
+      Briefly(member->TryLock("c", LongTtl(), OwnedBy("one"))).status(),
+      "owner \"one\"");
+  EXPECT_TRUE(Briefly(member->TryLock("c", LongTtl(), OwnedBy("two"))).ok());
   // What is refused or lost does not count.
-  EXPECT_FALSE(member->TryLock("a", LongTtl(), OwnedBy("two")).ok());
+  EXPECT_FALSE(Briefly(member->TryLock("a", LongTtl(), OwnedBy("two"))).ok());
   EXPECT_TRUE(locks[0].Release().ok());
-  EXPECT_TRUE(member->TryLock("c", LongTtl(), OwnedBy("one")).ok());
+  EXPECT_TRUE(Briefly(member->TryLock("c", LongTtl(), OwnedBy("one"))).ok());
 }
 
 TEST(LimitsTest, WaitersDoNotKeepTheHolderFromReleasing) {
@@ -63,7 +65,8 @@ TEST(LimitsTest, WaitersDoNotKeepTheHolderFromReleasing) {
       if (--pending == 0) are_done.Notify();
     });
   }
-  ExpectExhausted(member->Lock("other", LongTtl()).status(), "more than 10");
+  ExpectExhausted(Briefly(member->Lock("other", LongTtl())).status(),
+                  "more than 10");
   EXPECT_TRUE(lock->Renew(LongTtl()).ok());
   EXPECT_TRUE(lock->Release().ok());
   EXPECT_TRUE(are_done.WaitForNotificationWithTimeout(LongWait()));
@@ -164,11 +167,11 @@ TEST(RenewTest, ARenewedLockOutlivesItsLease) {
     const HeldLock lock = member->Lock("key", kTtl, Renewed(changes)).value();
     AwaitLeases(*member, kTtl, 2);
     EXPECT_EQ(lock.state(), Belief::kHeld);
-    EXPECT_TRUE(
-        absl::IsAlreadyExists(member->TryLock("key", LongTtl()).status()));
+    EXPECT_TRUE(absl::IsAlreadyExists(
+        Briefly(member->TryLock("key", LongTtl())).status()));
   }
   EXPECT_THAT(changes.all(), IsEmpty());
-  EXPECT_TRUE(member->Lock("key", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(member->Lock("key", LongTtl())).ok());
 }
 
 TEST(RenewTest, AReleasedLockIsRenewedNoMore) {
@@ -178,7 +181,7 @@ TEST(RenewTest, AReleasedLockIsRenewedNoMore) {
   HeldLock lock = member->Lock("key", kTtl, Renewed(changes)).value();
   EXPECT_TRUE(member->Release("key", lock.token()).ok());
   EXPECT_THAT(changes.AwaitLosses(), ElementsAre(LossReason::kReleased));
-  EXPECT_TRUE(member->TryLock("key", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(member->TryLock("key", LongTtl())).ok());
 }
 
 TEST(RenewTest, ARenewedLockEndsAtItsMaxHold) {
@@ -205,7 +208,7 @@ TEST(RenewTest, AHolderThatHangsLosesTheLock) {
   EXPECT_THAT(changes.AwaitLosses(), ElementsAre(LossReason::kExpired));
   options.renew = false;
   EXPECT_TRUE(absl::IsInvalidArgument(
-      member->Lock("key", absl::Seconds(1), options).status()));
+      Briefly(member->Lock("key", absl::Seconds(1), options)).status()));
 }
 
 TEST(RenewTest, AHolderThatGetsOnKeepsTheLock) {
@@ -232,7 +235,7 @@ TEST(RenewTest, AMaxHoldBelowTheLeaseIsRefused) {
   options.renew = true;
   options.max_hold = absl::Seconds(1);
   const absl::Status status =
-      member->Lock("key", absl::Seconds(2), options).status();
+      Briefly(member->Lock("key", absl::Seconds(2), options)).status();
   EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
   EXPECT_THAT(std::string(status.message()), HasSubstr("max_hold"));
 }

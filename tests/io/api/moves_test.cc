@@ -17,6 +17,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/os/socket.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/scripted_names.h"
 
 namespace cachalot {
@@ -118,7 +119,8 @@ class MovesTest : public testing::Test {
     LockOptions options;
     options.wait = LongWait();
     const absl::Status status =
-        members_[member]->Lock("key", absl::Seconds(1), options).status();
+        Briefly(members_[member]->Lock("key", absl::Seconds(1), options))
+            .status();
     if (status.ok()) return testing::AssertionSuccess();
     return testing::AssertionFailure() << status;
   }

@@ -26,6 +26,7 @@
 #include "io/service/status_codes.h"
 #include "tests/io/testing/members.h"
 #include "tests/runner/socket_path.h"
+#include "tests/io/testing/briefly.h"
 
 // Who may renew and release a lock, and who is told that it is lost.
 
@@ -97,7 +98,7 @@ TEST_F(OwnershipTest, AKeyAloneIsNoProof) {
   LockOptions options;
   options.on_change = changes.callback();
   const HeldLock winner = Take("pool", std::move(options));
-  EXPECT_FALSE(member_->TryLock("pool", LongTtl()).ok());
+  EXPECT_FALSE(Briefly(member_->TryLock("pool", LongTtl())).ok());
   ExpectAskedForProof(member_->Release("pool", ""));
   ExpectAskedForProof(member_->Release("pool", FencingToken()));
   ExpectAskedForProof(member_->Renew("pool", LongTtl(), ""));
@@ -299,7 +300,7 @@ TEST_F(OwnershipTest, AReleaseInACallbackGivesTheLockUp) {
   EXPECT_EQ(lock.remaining(), absl::ZeroDuration());
   LockOptions options;
   options.wait = LongWait();
-  EXPECT_TRUE(member_->Lock("key", LongTtl(), std::move(options)).ok());
+  EXPECT_TRUE(Briefly(member_->Lock("key", LongTtl(), std::move(options))).ok());
 }
 
 TEST_F(OwnershipTest, AHolderIsNotToldOfWhatItsOwnHandleDoes) {

@@ -10,6 +10,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/members.h"
 
 // An administrator takes locks from their holders, and looks at queues.
@@ -151,7 +152,7 @@ TEST(WaitTest, ThatEndedSaysWhoHoldsTheLock) {
   LockOptions options;
   options.wait = absl::Milliseconds(300);
   const absl::Status status =
-      two.joiner->Lock("job", LongTtl(), std::move(options)).status();
+      Briefly(two.joiner->Lock("job", LongTtl(), std::move(options))).status();
   EXPECT_TRUE(absl::IsDeadlineExceeded(status)) << status;
   EXPECT_THAT(std::string(status.message()),
               HasSubstr(two.founder->name() + " for backup with token " +

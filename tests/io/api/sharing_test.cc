@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/members.h"
 
 namespace cachalot {
@@ -42,7 +43,7 @@ TEST(SharingTest, ReadersOfOneProcessHoldALockEachByItself) {
   ASSERT_TRUE(first.ok()) << first.status();
   ASSERT_TRUE(second.ok()) << second.status();
   EXPECT_TRUE(absl::IsAlreadyExists(
-      member->TryLock("file", LongTtl(), OwnedBy("c")).status()));
+      Briefly(member->TryLock("file", LongTtl(), OwnedBy("c"))).status()));
 
   const absl::StatusOr<std::vector<LockInfo>> locks = member->GetLocks("file");
   ASSERT_TRUE(locks.ok()) << locks.status();
@@ -56,7 +57,7 @@ TEST(SharingTest, ReadersOfOneProcessHoldALockEachByItself) {
   EXPECT_EQ(second->state(), Belief::kHeld);
   EXPECT_TRUE(member->Renew("file", 2 * LongTtl(), "b").ok());
   EXPECT_TRUE(second->Release().ok());
-  EXPECT_TRUE(member->TryLock("file", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(member->TryLock("file", LongTtl())).ok());
 }
 
 TEST(SharingTest, PermitsAreForSoManyAtATime) {
@@ -69,8 +70,8 @@ TEST(SharingTest, PermitsAreForSoManyAtATime) {
     held.push_back(*std::move(lock));
   }
   EXPECT_TRUE(absl::IsAlreadyExists(
-      member->TryLock("pool", LongTtl(), Permits(3, 2)).status()));
-  EXPECT_TRUE(member->TryLock("pool", LongTtl(), Permits(3)).ok());
+      Briefly(member->TryLock("pool", LongTtl(), Permits(3, 2))).status()));
+  EXPECT_TRUE(Briefly(member->TryLock("pool", LongTtl(), Permits(3))).ok());
 }
 
 TEST(SharingTest, WhoHasALockCanTakeItInAnotherMode) {
@@ -79,7 +80,7 @@ TEST(SharingTest, WhoHasALockCanTakeItInAnotherMode) {
   ASSERT_TRUE(reads.ok()) << reads.status();
   LockOptions options = OwnedBy("a");
   EXPECT_TRUE(absl::IsAlreadyExists(
-      member->TryLock("file", LongTtl(), options).status()));
+      Briefly(member->TryLock("file", LongTtl(), options)).status()));
   options.holding = {reads->token()};
   absl::StatusOr<HeldLock> writes = member->TryLock("file", LongTtl(), options);
   ASSERT_TRUE(writes.ok()) << writes.status();
@@ -88,10 +89,10 @@ TEST(SharingTest, WhoHasALockCanTakeItInAnotherMode) {
   EXPECT_TRUE(reads->Release().ok());
   EXPECT_TRUE(writes->Renew(2 * LongTtl()).ok());
   EXPECT_TRUE(absl::IsAlreadyExists(
-      member->TryLock("file", LongTtl(), Shared("b")).status()));
+      Briefly(member->TryLock("file", LongTtl(), Shared("b"))).status()));
   // What it names has ended.
   const absl::Status ended =
-      member->TryLock("file", LongTtl(), options).status();
+      Briefly(member->TryLock("file", LongTtl(), options)).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(ended)) << ended;
   EXPECT_THAT(std::string(ended.message()), HasSubstr("is no longer held"));
 }
@@ -111,7 +112,7 @@ TEST(SharingTest, ADeadlockIsRefusedInWords) {
                     });
   options.holding = {right->token()};
   const absl::Status refused =
-      member->Lock("left", LongTtl(), options).status();
+      Briefly(member->Lock("left", LongTtl(), options)).status();
   EXPECT_TRUE(absl::IsAborted(refused)) << refused;
   EXPECT_THAT(std::string(refused.message()),
               HasSubstr("waiting would deadlock: left is held by"));
@@ -126,7 +127,8 @@ TEST(SharingTest, WhatOthersDoNotAgreeWithIsRefusedInWords) {
   ASSERT_TRUE(held.ok()) << held.status();
   const auto refusal_of = [&](LockOptions options) {
     const absl::Status status =
-        member->TryLock("pool", LongTtl(), std::move(options)).status();
+        Briefly(member->TryLock("pool", LongTtl(), std::move(options)))
+            .status();
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
     return std::string(status.message());
   };

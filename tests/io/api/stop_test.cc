@@ -16,6 +16,7 @@
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
 #include "io/api/time_span.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/members.h"
 
 // Stop tokens, std::chrono, and functions that run under a lock.
@@ -56,7 +57,7 @@ TEST(TimeSpanTest, TheApiTakesChrono) {
   EXPECT_TRUE(lock.Renew(2h).ok());
   EXPECT_TRUE(member->Renew("key", 3h, "me").ok());
   EXPECT_TRUE(member->Renew("key", 4h, lock.token()).ok());
-  EXPECT_FALSE(member->TryLock("key", 5ms).ok());
+  EXPECT_FALSE(Briefly(member->TryLock("key", 5ms)).ok());
 }
 
 // --- Cancelling
@@ -69,8 +70,9 @@ TEST(StopTest, AStopTokenEndsAWaitForALock) {
   LockOptions options;
   options.stop = source.get_token();
   absl::Status status;
-  std::thread waiter(
-      [&] { status = member->Lock("key", LongTtl(), options).status(); });
+  std::thread waiter([&] {
+    status = Briefly(member->Lock("key", LongTtl(), options)).status();
+  });
   // Stopped once it is in the queue.
   while (member->GetLocks("key")->at(0).waiters == 0) std::this_thread::yield();
   source.request_stop();
@@ -79,7 +81,7 @@ TEST(StopTest, AStopTokenEndsAWaitForALock) {
   // It is out of the queue.
   while (member->GetLocks("key")->at(0).waiters != 0) std::this_thread::yield();
   EXPECT_TRUE(held.Release().ok());
-  EXPECT_TRUE(member->TryLock("key", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(member->TryLock("key", LongTtl())).ok());
 }
 
 TEST(StopTest, NothingIsAskedWhenItIsStoppedBefore) {
@@ -88,10 +90,10 @@ TEST(StopTest, NothingIsAskedWhenItIsStoppedBefore) {
   source.request_stop();
   LockOptions options;
   options.stop = source.get_token();
-  EXPECT_TRUE(
-      absl::IsCancelled(member->Lock("key", LongTtl(), options).status()));
-  EXPECT_TRUE(
-      absl::IsCancelled(member->TryLock("key", LongTtl(), options).status()));
+  EXPECT_TRUE(absl::IsCancelled(
+      Briefly(member->Lock("key", LongTtl(), options)).status()));
+  EXPECT_TRUE(absl::IsCancelled(
+      Briefly(member->TryLock("key", LongTtl(), options)).status()));
   EXPECT_TRUE(member->GetLocks()->empty());
 }
 
@@ -116,7 +118,7 @@ TEST(StopTest, AGrantThatCrossesTheCancellationIsGivenBack) {
     // Waits for the one that was given back.
     LockOptions next;
     next.wait = LongWait();
-    EXPECT_TRUE(member->Lock("key", LongTtl(), next).ok());
+    EXPECT_TRUE(Briefly(member->Lock("key", LongTtl(), next)).ok());
   }
 }
 
@@ -181,12 +183,12 @@ TEST(RunUnderLockTest, RunsWhileItHoldsTheLock) {
   const absl::StatusOr<int> seven =
       member->RunUnderLock("key", {}, [&](HeldLock& lock) {
         EXPECT_EQ(lock.state(), Belief::kHeld);
-        EXPECT_FALSE(member->TryLock("key", LongTtl()).ok());
+        EXPECT_FALSE(Briefly(member->TryLock("key", LongTtl())).ok());
         return 7;
       });
   ASSERT_TRUE(seven.ok()) << seven.status();
   EXPECT_EQ(*seven, 7);
-  EXPECT_TRUE(member->TryLock("key", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(member->TryLock("key", LongTtl())).ok());
 }
 
 TEST(RunUnderLockTest, ReturnsWhateverItsFunctionDoes) {
@@ -221,7 +223,7 @@ TEST(RunUnderLockTest, GivesTheLockUpWhenItsFunctionThrows) {
   EXPECT_THROW(static_cast<void>(member->RunUnderLock(
                    "key", {}, [] { throw std::runtime_error("x"); })),
                std::runtime_error);
-  EXPECT_TRUE(member->Lock("key", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(member->Lock("key", LongTtl())).ok());
 }
 
 TEST(RunUnderLockTest, ItsFunctionHearsOfALoss) {

@@ -16,6 +16,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/members.h"
 #include "tests/io/testing/three_members.h"
 
@@ -58,7 +59,8 @@ TEST_F(TermsTest, ALockIsConvertedUpAndDownAheadOfAWaiter) {
       ann_->Lock("k", LongTtl(), {.mode = LockMode::kShared}).value();
   HeldLock other =
       eve_->Lock("k", LongTtl(), {.mode = LockMode::kShared}).value();
-  auto writer = std::async([&] { return bob_->Lock("k", LongTtl())->token(); });
+  auto writer =
+      std::async([&] { return Briefly(bob_->Lock("k", LongTtl()))->token(); });
   AwaitWaiters("k", 1);
   auto up = std::async([&] { return ann_->Convert(lock, LongTtl(), {}); });
   AwaitWaiters("k", 2);
@@ -101,11 +103,13 @@ TEST_F(TermsTest, WhatIsWrongIsSaid) {
 TEST_F(TermsTest, AHolderHearsThatItsLockIsWantedAndHandsItOver) {
   HeldLock lock = ann_->Lock("k", LongTtl()).value();
   const EventCursor from = ann_->Get("k")->cursor;
-  auto first = std::async([&] { return bob_->Lock("k", LongTtl())->token(); });
+  auto first =
+      std::async([&] { return Briefly(bob_->Lock("k", LongTtl()))->token(); });
   const LockEvent wanted = ann_->Watch("k", {.from = from})->events.at(0);
   EXPECT_EQ(wanted.kind, LockEvent::Kind::kWanted);
   EXPECT_EQ(wanted.member, "bob");
-  auto heir = std::async([&] { return eve_->Lock("k", LongTtl())->token(); });
+  auto heir =
+      std::async([&] { return Briefly(eve_->Lock("k", LongTtl()))->token(); });
   AwaitWaiters("k", 2);
   EXPECT_TRUE(lock.HandOver("eve").value());
   EXPECT_LT(heir.get(), first.get());
@@ -120,9 +124,11 @@ TEST_F(TermsTest, AHandOverThatFailsChoosesNoSuccessor) {
                                       is_told.Notify();
                                   }})
                       .value();
-  auto first = std::async([&] { return bob_->Lock("k", LongTtl())->token(); });
+  auto first =
+      std::async([&] { return Briefly(bob_->Lock("k", LongTtl()))->token(); });
   AwaitWaiters("k", 1);
-  auto heir = std::async([&] { return eve_->Lock("k", LongTtl())->token(); });
+  auto heir =
+      std::async([&] { return Briefly(eve_->Lock("k", LongTtl()))->token(); });
   AwaitWaiters("k", 2);
   ASSERT_TRUE(bob_->ForceRelease("k", "it hangs").ok());
   ASSERT_TRUE(is_told.WaitForNotificationWithTimeout(LongWait()));
@@ -154,7 +160,7 @@ TEST_F(TermsTest, ALeaseThatRunsOutBeginsTheDelay) {
   ASSERT_TRUE(Eventually([&] { return bob_->GetLocks()->empty(); }));
   EXPECT_THAT(ErrorOf(bob_->TryLock("k", LongTtl())),
               HasSubstr("its delay lasts for another"));
-  EXPECT_TRUE(ann_->TryLock("k", LongTtl(), {.owner = "job"}).ok());
+  EXPECT_TRUE(Briefly(ann_->TryLock("k", LongTtl(), {.owner = "job"})).ok());
 }
 
 class CacheTest : public ThreeMembers {
@@ -183,7 +189,7 @@ TEST_F(CacheTest, NeedsNeitherTheNetworkNorTheMembersThread) {
 
 TEST_F(CacheTest, ARecallWaitsForTheUseAndThereIsNoOther) {
   HeldLock lock = Take();
-  EXPECT_FALSE(eve_->TryLock("k", LongTtl(), {.cache = true}).ok());
+  EXPECT_FALSE(Briefly(eve_->TryLock("k", LongTtl(), {.cache = true})).ok());
   auto other = std::async(
       [&] { return bob_->Lock("k", LongTtl(), {.wait = absl::Seconds(10)}); });
   ASSERT_TRUE(Eventually([&] {
@@ -218,7 +224,7 @@ TEST_F(CacheTest, TokensRiseBeyondThoseOfOneGrant) {
     const FencingToken token = Take().token();
     ASSERT_GT(token, std::exchange(last, token));
   }
-  EXPECT_GT(bob_->Lock("k", LongTtl())->token(), last);
+  EXPECT_GT(Briefly(bob_->Lock("k", LongTtl()))->token(), last);
 }
 
 TEST_F(CacheTest, NothingIsGivenOutOnceTheLeaseHasEnded) {
@@ -227,8 +233,8 @@ TEST_F(CacheTest, NothingIsGivenOutOnceTheLeaseHasEnded) {
 
   std::optional<Silenced> silenced(*eve_);
   const HeldLock other = bob_->Lock("k", LongTtl()).value();
-  auto late =
-      std::async([&] { return eve_->TryLock("k", ttl, {.cache = true}).ok(); });
+  auto late = std::async(
+      [&] { return Briefly(eve_->TryLock("k", ttl, {.cache = true})).ok(); });
   late.wait_for(std::chrono::milliseconds(100));  // the cache would answer
   silenced.reset();
   EXPECT_FALSE(late.get());
@@ -265,7 +271,7 @@ TEST_F(CacheTest, WhatOneUseDoesIsSeenByTheNextAndDoesNotEndIt) {
   const HeldLock again =
       eve_->Lock("k", LongTtl(), {.holding = {lock.token()}}).value();
   ASSERT_TRUE(lock.Release().ok());
-  EXPECT_FALSE(eve_->TryLock("k", LongTtl(), {.cache = true}).ok());
+  EXPECT_FALSE(Briefly(eve_->TryLock("k", LongTtl(), {.cache = true})).ok());
 }
 
 TEST_F(CacheTest, ThreadsOfAllMembersNeverHoldItTogether) {

@@ -236,6 +236,20 @@ void Judge::CheckPermit(const Process& process, absl::string_view what,
                     token, " for somebody who has not proved a right to it"));
 }
 
+// The node frees all its locks when it is asked to leave.
+void Judge::CheckEnd(const Process& process) {
+  const FastInstant now = process.clock->At(time_->now()).fast;
+  for (const auto& [token, granted] : grants_) {
+    if (granted.process != process.id || granted.is_lost ||
+        granted.is_release_asked || granted.read_until <= now ||
+        permitted_.contains(token)) {
+      continue;
+    }
+    Complain(sim::Say(NameOf(process.id), " ends while its holder may use ",
+                      granted.key, " for another ", granted.read_until - now));
+  }
+}
+
 // --- Locks ------------------------------------------------------------------
 
 std::shared_ptr<Holding> Judge::Held(ProcessId process, HeldLock lock,
@@ -563,6 +577,7 @@ void Judge::Process::OnLearned(const Event& event) {
     judge->Hash(text);
     judge->Note(NameOf(id), absl::StrCat("engine < ", text));
   }
+  if (std::holds_alternative<LeaveRequested>(event)) judge->CheckEnd(*this);
   if (const auto* withdrawn = std::get_if<RequestWithdrawn>(&event)) {
     withdrawals_due.erase(withdrawn->request);
   }

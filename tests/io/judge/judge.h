@@ -87,8 +87,7 @@ struct JudgeCounters {
 //   - each call is answered once, by the end of the service at the latest;
 //   - nothing is released or renewed but with the proof of the one who may;
 //   - what was given up is released, at once; what was taken away, not before
-//   the
-//     validity that its holder has read;
+//     the end of its validity, however its member ends;
 //   - a cached lock has one use at a time, each under a higher token of its
 //     grant, none after its recall, and none that outlasts the grant;
 //   - the work of a turn is bounded by what the turn brought;
@@ -283,6 +282,7 @@ class Judge {
                    absl::string_view key, FencingToken token);
   bool IsPermitted(const Process& process, absl::string_view key,
                    FencingToken token) const;
+  void CheckEnd(const Process& process);
   // No other holding of the key believes.
   void CheckSoleBelief(absl::string_view key, FencingToken token);
   void CheckEarlierLoss(const Process& process, absl::string_view key);

@@ -277,12 +277,23 @@ void Run::Leave(Host& host) {
   host.is_leaving = true;
   judge_.LeaveAsked(host.process);
   const CallId call = judge_.Ask(host.process, Door::kEmbedder, "leave");
-  host.coordinator->LeaveAsync(
-      [this, call, process = host.process](const absl::Status& status) {
-        if (judge_.IsJudged(process)) {
-          judge_.Answer(call, absl::StatusCodeToString(status.code()));
-        }
-      });
+  const auto done = [this, call,
+                     process = host.process](const absl::Status& status) {
+    if (judge_.IsJudged(process)) {
+      judge_.Answer(call, absl::StatusCodeToString(status.code()));
+    }
+  };
+  switch (nemesis_.Below(4)) {
+    case 0:
+      return host.coordinator->LeaveAsync(done);
+    case 1:
+      return host.coordinator->ShutdownAsync(done);
+    case 2:
+      return host.coordinator->CloseAsync(done);
+    default:
+      return host.coordinator->DrainAsync(
+          nemesis_.Between(absl::ZeroDuration(), absl::Seconds(2)), done);
+  }
 }
 
 void Run::StartAgain(Host& host) {

@@ -20,6 +20,7 @@
 #include "io/os/wait_deadline.h"
 #include "tests/io/secure/test_authority.h"
 #include "tests/io/testing/connect_from.h"
+#include "tests/io/testing/briefly.h"
 
 namespace cachalot {
 namespace {
@@ -157,7 +158,7 @@ class RemoteTest : public testing::Test {
   }
   void ExpectFreeAfter(const WaitDeadline& belief) {
     EXPECT_TRUE(
-        member_->Lock("jobs/a", absl::Seconds(5), {.wait = kPatience}).ok());
+        Briefly(member_->Lock("jobs/a", absl::Seconds(5), {.wait = kPatience})).ok());
     EXPECT_EQ(belief.left(), absl::ZeroDuration()) << "two hold the lock";
   }
 

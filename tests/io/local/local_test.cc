@@ -30,6 +30,7 @@
 #include "io/local/path.h"
 #include "io/local/protocol.h"
 #include "io/os/socket.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/runner/socket_path.h"
 
 namespace cachalot {
@@ -691,7 +692,7 @@ TEST(LocalServerTest, WhoWaitsForThousandsLeavesRoomForOthers) {
   EXPECT_THAT(
       again->Call(StatusRequest(), LongWait())->status->problems,
       testing::Contains(testing::HasSubstr("reserved for other clients")));
-  EXPECT_TRUE(agent->TryLock("other", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(agent->TryLock("other", LongTtl())).ok());
 }
 
 TEST(LocalServerTest, AFileThatIsNoSocketIsLeftAlone) {

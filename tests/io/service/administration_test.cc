@@ -16,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/members.h"
 
 namespace cachalot {
@@ -148,7 +149,7 @@ TEST(AdministrationTest, WhoIsKickedGivesItsLocksBackAndLeaves) {
   EXPECT_EQ(kicked->remaining, absl::ZeroDuration());
   ASSERT_TRUE(left.WaitForNotificationWithTimeout(LongWait()));
   EXPECT_EQ(held->loss_reason(), LossReason::kKicked);
-  EXPECT_TRUE(founder->TryLock("job", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(founder->TryLock("job", LongTtl())).ok());
 }
 
 }  // namespace

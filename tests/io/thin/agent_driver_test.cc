@@ -18,6 +18,7 @@
 #include "io/api/cachalot.h"
 #include "io/local/client.h"
 #include "io/recipes/test_cluster.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/three_members.h"
 #include "tests/runner/socket_path.h"
 
@@ -74,7 +75,7 @@ TEST_F(AgentDriverTest, ManyLocksShareALeaseAndEachKeepsItsOwnFate) {
   EXPECT_TRUE(IsAt("key39", "b"));
   EXPECT_TRUE(locks[0].SetValue("written").ok());
   EXPECT_TRUE(locks[1].Release().ok());
-  EXPECT_TRUE(ann_->TryLock("key1", LongTtl()).ok());
+  EXPECT_TRUE(Briefly(ann_->TryLock("key1", LongTtl())).ok());
   ASSERT_TRUE(ann_->ForceRelease("key2", "it hangs").ok());
   EXPECT_TRUE(Eventually([&] { return locks[2].state() == Belief::kLost; }));
   EXPECT_EQ(locks[2].loss_reason(), LossReason::kRevoked);
@@ -95,8 +96,8 @@ TEST_F(AgentDriverTest, ALockAndAWaitOutliveARestart) {
   AwaitWaiters("busy", 1);
   ASSERT_TRUE(agent_->Shutdown().ok());
   agent_.reset();
-  EXPECT_TRUE(
-      absl::IsAlreadyExists(ann_->TryLock("second", LongTtl()).status()));
+  EXPECT_TRUE(absl::IsAlreadyExists(
+      Briefly(ann_->TryLock("second", LongTtl())).status()));
   agent_ = StartAgent("a");
   EXPECT_TRUE(lock.SetValue("kept", {.stays = true}).ok());
   EXPECT_TRUE(busy.Release().ok());
@@ -140,7 +141,8 @@ TEST_F(AgentDriverTest, AHolderIsToldOfARevocationAndOfALeave) {
     EXPECT_TRUE(absl::IsFailedPrecondition(lock->Release()));
   }
   for (const char* const key : {"first", "second"}) {
-    EXPECT_TRUE(ann_->Lock(key, LongTtl(), {.wait = LongWait()}).ok()) << key;
+    EXPECT_TRUE(Briefly(ann_->Lock(key, LongTtl(), {.wait = LongWait()})).ok())
+        << key;
   }
 }
 
@@ -150,13 +152,15 @@ TEST_F(AgentDriverTest, ModesConversionsAndWatchesWork) {
   const HeldLock reader =
       client->Lock("key", LongTtl(), {.mode = LockMode::kShared}).value();
   EXPECT_TRUE(
-      ann_->TryLock("key", LongTtl(), {.mode = LockMode::kShared}).ok());
+      Briefly(ann_->TryLock("key", LongTtl(), {.mode = LockMode::kShared}))
+          .ok());
   EXPECT_TRUE(
-      client->Lock("key", LongTtl(), {.holding = {reader.token()}}).ok());
+      Briefly(client->Lock("key", LongTtl(), {.holding = {reader.token()}}))
+          .ok());
   const LockEvents news = client->Watch("key", {.from = from}).value();
   ASSERT_FALSE(news.events.empty());
   EXPECT_EQ(news.events[0].token, reader.token());
-  EXPECT_TRUE(client->Lock("cached", LongTtl(), {.cache = true}).ok());
+  EXPECT_TRUE(Briefly(client->Lock("cached", LongTtl(), {.cache = true})).ok());
 }
 
 TEST_F(AgentDriverTest, ClosingAClientFreesItsLocksAndLeavesTheAgent) {
@@ -164,7 +168,8 @@ TEST_F(AgentDriverTest, ClosingAClientFreesItsLocksAndLeavesTheAgent) {
   const HeldLock lock = client->Lock("key", LongTtl()).value();
   client.reset();
   EXPECT_EQ(lock.loss_reason(), LossReason::kClosed);
-  EXPECT_TRUE(agent_->Lock("key", LongTtl(), {.wait = LongWait()}).ok());
+  EXPECT_TRUE(
+      Briefly(agent_->Lock("key", LongTtl(), {.wait = LongWait()})).ok());
 }
 
 // Its program may be alive, and believe in what it was promised.
@@ -181,7 +186,8 @@ TEST_F(AgentDriverTest, AConnectionThatTheAgentClosesKeepsItsPortableLock) {
   ASSERT_EQ(client->Call(request, LongWait()).value().answer.outcome,
             Outcome::kOk);
   ASSERT_EQ(send(client->fd(), "\1\0\0\0?", 5, MSG_NOSIGNAL), 5);
-  ASSERT_TRUE(ann_->Lock("ordinary", LongTtl(), {.wait = LongWait()}).ok());
+  ASSERT_TRUE(
+      Briefly(ann_->Lock("ordinary", LongTtl(), {.wait = LongWait()})).ok());
   EXPECT_TRUE(ann_->Verify("key", grant.answer.token).ok());
 }
 

@@ -8,6 +8,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/recipes/cron.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/thin/member_or_client.h"
 
 namespace cachalot {
@@ -23,7 +24,10 @@ class DrainTest : public MemberOrClient {
                                        absl::Status status) mutable {
       promise.set_value(std::move(status));
     });
-    ExpectDraining(process.TryLock("new", LongTtl()).status());
+    // The calling thread may be that of a holder.
+    std::async(std::launch::async, [&] {
+      ExpectDraining(Briefly(process.TryLock("new", LongTtl())).status());
+    }).get();
     return end;
   }
   static void ExpectDraining(const absl::Status& status) {
@@ -62,12 +66,34 @@ TEST_P(DrainTest, WorkIsNotToldToStop) {
   EXPECT_TRUE(drained.get().ok());
 }
 
+TEST_P(DrainTest, AHolderTakesFurtherLocks) {
+  const OwnedCoordinator process = StartProcess();
+  HeldLock first = process->Lock("first", LongTtl()).value();
+  std::optional<HeldLock> taken = ann_->Lock("taken", LongTtl()).value();
+  auto waiter = std::async(std::launch::async, [&] {
+    return Briefly(
+               process->Lock("taken", LongTtl(), {.holding = {first.token()}}))
+        .status();
+  });
+  AwaitWaiters("taken", 1);
+  std::future<absl::Status> drained;
+  const auto nest = [&] {
+    drained = BeginDrain(*process);
+    return process->RunUnderLock("inner", {.cache = true}, [] {});
+  };
+  EXPECT_EQ(process->RunUnderLock("outer", {}, nest), absl::OkStatus());
+  taken.reset();
+  EXPECT_EQ(waiter.get(), absl::OkStatus());
+  EXPECT_TRUE(first.Release().ok());
+  EXPECT_EQ(drained.get(), absl::OkStatus());
+}
+
 TEST_P(DrainTest, EndsWaitsWhileALockIsHeld) {
   const OwnedCoordinator process = StartProcess();
   HeldLock own = process->Lock("own", LongTtl()).value();
   const HeldLock other = ann_->Lock("other", LongTtl()).value();
   auto waiter = std::async(std::launch::async, [&] {
-    return process->Lock("other", LongTtl()).status();
+    return Briefly(process->Lock("other", LongTtl())).status();
   });
   AwaitWaiters("other", 1);
   const EventCursor cursor = process->Get("quiet").value().cursor;
@@ -83,9 +109,11 @@ TEST_P(DrainTest, EndsWaitsWhileALockIsHeld) {
 
 TEST_P(DrainTest, DoesNotWaitForAnUnusedCachedLock) {
   const OwnedCoordinator process = StartProcess();
-  ASSERT_TRUE(process->Lock("key", LongTtl(), {.cache = true})->Release().ok());
+  ASSERT_TRUE(Briefly(process->Lock("key", LongTtl(), {.cache = true}))
+                  ->Release()
+                  .ok());
   EXPECT_TRUE(process->Drain(LongWait()).ok());
-  EXPECT_TRUE(ann_->Lock("key", LongTtl(), {.wait = LongWait()}).ok());
+  EXPECT_TRUE(Briefly(ann_->Lock("key", LongTtl(), {.wait = LongWait()})).ok());
 }
 
 TEST_P(DrainTest, MayBeRepeatedAndMayFollowAClose) {
@@ -127,7 +155,8 @@ TEST_P(DrainTest, ATimeoutNamesTheLocksAndNoLaterEndFreesThem) {
     EXPECT_TRUE(StaysHeld("slow", kBriefly));
     lock.reset();
     end.get();
-    EXPECT_TRUE(ann_->Lock("slow", LongTtl(), {.wait = LongWait()}).ok());
+    EXPECT_TRUE(
+        Briefly(ann_->Lock("slow", LongTtl(), {.wait = LongWait()})).ok());
   }
 }
 

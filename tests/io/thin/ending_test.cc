@@ -16,6 +16,7 @@
 #include "io/api/coordinator.h"
 #include "io/recipes/cron.h"
 #include "io/recipes/work_queue.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/thin/member_or_client.h"
 
 namespace cachalot {
@@ -39,7 +40,8 @@ class EndingTest : public MemberOrClient {
     ASSERT_TRUE(works.WaitForNotificationWithTimeout(LongWait()));
     end(process);
     EXPECT_TRUE(worker.get().value());
-    EXPECT_TRUE(ann_->Lock("key", LongTtl(), {.wait = LongWait()}).ok());
+    EXPECT_TRUE(
+        Briefly(ann_->Lock("key", LongTtl(), {.wait = LongWait()})).ok());
   }
 };
 
@@ -64,8 +66,9 @@ TEST_P(EndingTest, TheEndInterruptsTheWaitsOfWork) {
   const OwnedCoordinator process = StartProcess();
   const HeldLock other = ann_->Lock("other", LongTtl()).value();
   auto worker = std::async(std::launch::async, [&] {
-    return process->RunUnderLock(
-        "key", {}, [&] { return process->Lock("other", LongTtl()).status(); });
+    return process->RunUnderLock("key", {}, [&] {
+      return Briefly(process->Lock("other", LongTtl())).status();
+    });
   });
   AwaitWaiters("other", 1);
   EXPECT_TRUE(process->Shutdown().ok());
@@ -90,7 +93,7 @@ TEST_P(EndingTest, WorkThatEndsItsOwnProcessKeepsItsLock) {
   EXPECT_TRUE(
       process->RunUnderLock("key", {}, [&] { return end("key"); }).value());
   EXPECT_TRUE(other.get().value());
-  EXPECT_TRUE(ann_->Lock("key", LongTtl(), {.wait = LongWait()}).ok());
+  EXPECT_TRUE(Briefly(ann_->Lock("key", LongTtl(), {.wait = LongWait()})).ok());
 }
 
 TEST_P(EndingTest, AScheduledRunKeepsItsLock) {
@@ -158,11 +161,12 @@ TEST_P(EndingTest, AConversionKeepsTheBoundsOfTheRenewal) {
   const OwnedCoordinator process = StartProcess();
   const auto hang = [&](HeldLock& lock) {
     EXPECT_TRUE(process->Convert(lock, kTtl, {}).ok());
-    return StaysHeld("key", LongWait());
+    EXPECT_FALSE(StaysHeld("key", LongWait()));
   };
   for (const LockOptions& bound :
        {LockOptions{.max_hold = kTtl}, LockOptions{.must_progress = true}})
-    EXPECT_FALSE(process->RunUnderLock("key", kTtl, bound, hang).value());
+    EXPECT_TRUE(
+        absl::IsUnknown(process->RunUnderLock("key", kTtl, bound, hang)));
 }
 
 TEST_P(EndingTest, AConvertedLockStillKeepsItsValues) {
@@ -248,18 +252,55 @@ TEST_P(EndingTest, AnIdleRunnerLeavesItsTicksToOthersWhileWorkEnds) {
   EXPECT_TRUE(absl::IsFailedPrecondition(runner.get()));
 }
 
-TEST_P(EndingTest, CloseWaitsForAHandleAndShutdownDoesNot) {
-  for (const bool waits : {true, false}) {
-    const OwnedCoordinator process = StartProcess();
+TEST_P(EndingTest, NoEndFreesALockUnderItsHandle) {
+  const std::function<void(OwnedCoordinator&)> ends[] = {
+      ShutDown, [](OwnedCoordinator& own) { EXPECT_TRUE(own->Close().ok()); },
+      [](OwnedCoordinator& own) { EXPECT_TRUE(own->Leave().ok()); },
+      [](OwnedCoordinator& own) { own.reset(); }};
+  for (const auto& end : ends) {
+    OwnedCoordinator process = StartProcess();
     std::optional<HeldLock> lock = process->Lock("key", LongTtl()).value();
-    auto end = std::async(std::launch::async, [&] {
-      return waits ? process->Close() : process->Shutdown();
-    });
+    auto ended = std::async(std::launch::async, [&] { end(process); });
     AwaitStop(lock->stop_token());
-    EXPECT_EQ(StaysHeld("key", waits ? kBriefly : LongWait()), waits);
+    EXPECT_TRUE(StaysHeld("key", kBriefly));
     lock.reset();
-    EXPECT_TRUE(end.get().ok());
+    ended.get();
+    EXPECT_TRUE(
+        Briefly(ann_->Lock("key", LongTtl(), {.wait = LongWait()})).ok());
   }
+}
+
+TEST_P(EndingTest, TheDestructorFreesNoDetachedLock) {
+  StartProcess()->Lock("key", LongTtl()).value().Detach();
+  EXPECT_TRUE(StaysHeld("key", kBriefly));
+}
+
+TEST_P(EndingTest, WorkThatHasLostItsLockDoesNotSucceed) {
+  const OwnedCoordinator process = StartProcess();
+  const auto lose = [&](HeldLock& lock) {
+    EXPECT_TRUE(ann_->ForceRelease(lock.key(), "a test").ok());
+    AwaitStop(lock.stop_token());
+  };
+  const absl::Status plain = process->RunUnderLock("plain", {}, lose);
+  EXPECT_TRUE(absl::IsUnknown(plain)) << plain;
+  EXPECT_THAT(plain.ToString(), testing::HasSubstr("(revoked: a test)"));
+  EXPECT_FALSE(process
+                   ->RunUnderLock("value", {},
+                                  [&](HeldLock& lock) {
+                                    lose(lock);
+                                    lock.Release().IgnoreError();
+                                    return 7;
+                                  })
+                   .ok());
+  EXPECT_EQ(process->RunUnderLock("error", {},
+                                  [&](HeldLock& lock) {
+                                    lose(lock);
+                                    return absl::NotFoundError("its own");
+                                  }),
+            absl::NotFoundError("its own"));
+  EXPECT_EQ(process->RunUnderLock(
+                "early", {}, [](HeldLock& lock) { return lock.Release(); }),
+            absl::OkStatus());
 }
 
 TEST_P(EndingTest, ACloseLogsTheLossAndTheLockThatItWaitsFor) {
@@ -274,7 +315,7 @@ TEST_P(EndingTest, ACloseLogsTheLossAndTheLockThatItWaitsFor) {
 
 TEST_P(EndingTest, AShutdownLogsTheWorkThatItWaitsFor) {
   const OwnedCoordinator process = StartProcess();
-  const HeldLock plain = process->Lock("plain", LongTtl()).value();
+  HeldLock plain = process->Lock("plain", LongTtl()).value();
   std::future<absl::Status> end;
   const auto work = [&] {
     end = std::async(std::launch::async, [&] { return process->Shutdown(); });
@@ -282,6 +323,7 @@ TEST_P(EndingTest, AShutdownLogsTheWorkThatItWaitsFor) {
   };
   EXPECT_THAT(process->RunUnderLock("slow", {}, work).value(),
               testing::EndsWith("holders of slow"));
+  plain.Release().IgnoreError();
   EXPECT_TRUE(end.get().ok());
 }
 

@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/recipes/election.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/thin/member_or_client.h"
 
 namespace cachalot {
@@ -22,7 +23,9 @@ class LeadTest : public MemberOrClient {
  protected:
   static constexpr char kKey[] = "election/scheduler";
 
-  bool IsFree() { return ann_->Lock(kKey, kTtl, {.wait = LongWait()}).ok(); }
+  bool IsFree() {
+    return Briefly(ann_->Lock(kKey, kTtl, {.wait = LongWait()})).ok();
+  }
   // The work continues for `time` after its signal.
   void EndUnderLeader(
       const std::function<void(OwnedCoordinator&, std::stop_source&)>& end,
@@ -89,7 +92,12 @@ TEST_P(LeadTest, AnAcquireThatTheDrainRefusesIsNoErrorOfTheWork) {
   Election election(process.get(), "scheduler");
   const auto work = [&](const HeldLock&, const std::stop_token&) {
     process->DrainAsync(LongWait(), [](const absl::Status&) {});
-    return process->Lock("step", LongTtl()).status();
+    return std::async(std::launch::async,
+                      [&] {
+                        return absl::Status(
+                            Briefly(process->Lock("step", LongTtl())).status());
+                      })
+        .get();
   };
   EXPECT_EQ(election.Lead(work), absl::OkStatus());
 }

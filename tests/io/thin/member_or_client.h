@@ -11,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
+#include "tests/io/testing/briefly.h"
 #include "tests/io/testing/kept_log.h"
 #include "tests/io/testing/three_members.h"
 #include "tests/runner/socket_path.h"
@@ -70,7 +71,7 @@ class MemberOrClient : public ThreeMembers,
     absl::Status status;
     // On a busy machine, a short wait may end before the leader has answered.
     do {
-      status = ann_->Lock(key, LongTtl(), {.wait = time}).status();
+      status = Briefly(ann_->Lock(key, LongTtl(), {.wait = time})).status();
     } while (absl::IsUnavailable(status) && absl::Now() < end);
     return absl::IsDeadlineExceeded(status);
   }

@@ -147,7 +147,7 @@ TEST(SimulatedFaultTest, ATaskThatCannotBeUnwoundDoesNotStopTheRun) {
           }
           while (!shutdown.stop_requested()) {
             try {
-              cluster.Lock("key", 5s).IgnoreError();
+              absl::StatusOr<HeldLock>(cluster.Lock("key", 5s)).IgnoreError();
               sim.Sleep(1s);
             } catch (...) {
               sim.Note("swallowed");
@@ -218,7 +218,7 @@ TEST(SimulatedFaultTest, TheClusterServesEachProgramUntilItHasReturned) {
           if (sim.machine() == 1) {
             sim.Sleep(5s);
             sim.Partition({1});  // too late to have an effect
-            is_granted = cluster.Lock("key", 5s).ok();
+            is_granted = absl::StatusOr<HeldLock>(cluster.Lock("key", 5s)).ok();
           }
           cluster.Drain(10s).IgnoreError();
         },

@@ -110,7 +110,10 @@ TEST(SimulatedRecipeTest, EachKindOfStorageAndSizeRunsUnderFaults) {
       ExpectPasses(options, [&](Simulation& sim) {
         sim.Run([&](Coordinator& cluster, const std::stop_token& shutdown) {
           do {
-            if (cluster.Lock("key", 5s, {.stop = shutdown}).ok()) ++grants;
+            if (absl::StatusOr<HeldLock>(
+                    cluster.Lock("key", 5s, {.stop = shutdown}))
+                    .ok())
+              ++grants;
           } while (sim.Sleep(500ms, shutdown));
         });
       });

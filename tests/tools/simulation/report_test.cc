@@ -186,7 +186,8 @@ TEST(SimulationReportDeathTest, ShortRealSleepsAddUp) {
   EXPECT_DEATH(FailureOf(
                    [](Simulation& sim, Coordinator& cluster) {
                      while (sim.machine() == 2) {
-                       cluster.Lock("key", 5s).IgnoreError();
+                       absl::StatusOr<HeldLock>(cluster.Lock("key", 5s))
+                           .IgnoreError();
                        std::this_thread::sleep_for(20ms);
                      }
                    },
@@ -197,7 +198,9 @@ TEST(SimulationReportDeathTest, ShortRealSleepsAddUp) {
 TEST(SimulationReportDeathTest, AThreadOfTheProgramGetsAMessage) {
   EXPECT_DEATH(
       FailureOf([](Simulation&, Coordinator& cluster) {
-        std::thread([&] { cluster.Lock("key", 5s).IgnoreError(); }).join();
+        std::thread([&] {
+          absl::StatusOr<HeldLock>(cluster.Lock("key", 5s)).IgnoreError();
+        }).join();
       }),
       "instead of std::thread");
 }

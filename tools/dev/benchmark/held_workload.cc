@@ -186,7 +186,7 @@ absl::StatusOr<PairFigures> MeasureCached(int clients,
     Histogram latencies;
     for (auto now = Clock::now(); now < end;) {
       const absl::Status pair =
-          member.Lock(key, absl::Seconds(30), {.cache = true}).status();
+          absl::StatusOr<HeldLock>(member.Lock(key, absl::Seconds(30), {.cache = true})).status();
       if (!pair.ok()) return pair;
       const auto before = std::exchange(now, Clock::now());
       latencies.Record(absl::FromChrono(now - before));

@@ -80,6 +80,9 @@ class LibraryAdapter {
     const absl::Status status =
         client_.ok() ? Run(request, response) : client_.status();
     response["outcome"] = client_.ok() ? OutcomeOf(status) : "refused";
+    // One code stands for a lost lock and for a client that is draining.
+    if (status.message().find("draining") != absl::string_view::npos)
+      response["outcome"] = "refused";
     if (!status.ok()) response["text"] = status.ToString();
     Say(response);
   }
@@ -97,6 +100,8 @@ class LibraryAdapter {
     if (op == "acquire") return Acquire(request, response);
     if (op == "campaign") return Campaign(request, response);
     if (op == "close") return client().Close();
+    if (op == "drain") return Drain(request, response);
+    if (op == "await_leader") return AwaitLeader(request, response);
     if (op == "watch" || op == "next") return Watch(request, response);
     if (!request.contains("lock")) return Query(request, response);
     Record& record = RecordOf(request, "lock");
@@ -140,6 +145,8 @@ class LibraryAdapter {
     for (const Json& key : request.value("also", Json::array())) {
       options.also.push_back({.key = key});
     }
+    for (const Json& held : request.value("holding", Json::array()))
+      options.holding.push_back(RecordOf(held, "lock").lock->token());
     const std::string key = request["key"];
     const auto ttl = absl::Milliseconds(request.value("ttl_ms", 3'600'000));
     const int wait_ms = request["wait_ms"];
@@ -173,7 +180,7 @@ class LibraryAdapter {
             record.lock = &record.handle.emplace(std::move(lock));
             record.lock->Release().IgnoreError();
           });
-      if (!status.ok()) begun->set_value(status);
+      if (record.lock == nullptr) begun->set_value(status);
     });
     return result.get();
   }
@@ -188,13 +195,30 @@ class LibraryAdapter {
                        : status;
   }
 
+  absl::Status Drain(const Json& request, Json& response) {
+    response["keys"] = Json::array();
+    return client().Drain(absl::Milliseconds(request.value("timeout_ms", 0)));
+  }
+
+  absl::Status AwaitLeader(const Json& request, Json& response) {
+    std::stop_source seen;
+    const auto tell = [&](const Leadership& leader) {
+      if (leader.token.IsNone()) return;
+      response["label"] = leader.label;
+      seen.request_stop();
+    };
+    const absl::Status status =
+        Election(&client(), request["name"]).Observe(tell, seen.get_token());
+    return seen.stop_requested() ? absl::OkStatus() : status;
+  }
+
   absl::Status Watch(const Json& request, Json& response) {
     if (request.contains("key")) {
       Record& record = RecordOf(request, "id");
       record.key = request["key"];
-      const absl::StatusOr<LockState> state = client().Get(record.key);
-      if (state.ok()) record.unread.next = state->cursor;
-      return state.status();
+      const absl::StatusOr<LockEvents> first = client().Watch(record.key, {});
+      if (first.ok()) record.unread.next = first->next;
+      return first.status();
     }
     Record& record = RecordOf(request, "watch");
     std::vector<LockEvent>& events = record.unread.events;
