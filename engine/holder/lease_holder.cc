@@ -177,19 +177,19 @@ void LeaseHolder::SetTimer(Timers& timers, RequestId number, FastInstant& due,
 GrantTerms LeaseHolder::Terms(absl::Duration ttl) const {
   using enum GrantTerms::Renewer;
   return {.ttl = ttl,
-          .binding = GrantTerms::Binding::kConnection,
+          .binding = options_.role == HolderRole::kScript
+                         ? GrantTerms::Binding::kNone
+                         : GrantTerms::Binding::kConnection,
           .renewer = options_.role == HolderRole::kJob ? kMember : kHolder,
-          .hears_revocation = options_.role != HolderRole::kScript};
+          .hears_revocation = true};
 }
 
 ClientRequest LeaseHolder::MakeAcquire(AcquireRequest&& lock,
                                        std::string idempotency_key) const {
-  const bool is_portable = options_.role != HolderRole::kScript;
-  if (!is_portable) idempotency_key.clear();
   const GrantTerms terms = Terms(lock.ttl);
   return {
       .what = AcquireLock{std::move(lock), terms, std::move(idempotency_key)},
-      .is_portable = is_portable};
+      .is_portable = true};
 }
 
 HolderCall& LeaseHolder::Begin(FastInstant now, RequestId number,
@@ -310,7 +310,7 @@ void LeaseHolder::OnCallDue(FastInstant now, RequestId number) {
                       : "no answer from the agent in time";
   }
   if (!call.is_clean_up()) {
-    call.is_in_doubt |= call.sent_as != 0 && IsDoubtful(call);
+    call.is_in_doubt |= call.sent_as != 0 && call.has_effect();
     return Finish(now, number, std::move(answer));
   }
   answer.outcome = Outcome::kUnknown;
@@ -320,12 +320,6 @@ void LeaseHolder::OnCallDue(FastInstant now, RequestId number) {
   call.answer_by = FastInstant::Never();
   if (call.sent_as == 0) return SendCall(now, number, call);
   SetTimer(call_timers_, number, call.due, call.give_up_at);
-}
-
-// The agent undoes the acquire of a script when its connection ends.
-bool LeaseHolder::IsDoubtful(const Call& call) const {
-  return call.has_effect() &&
-         (options_.role != HolderRole::kScript || !call.is<AcquireLock>());
 }
 
 bool LeaseHolder::Retry(FastInstant now, const Sent& sent, Call& call,
@@ -575,7 +569,7 @@ void LeaseHolder::FollowChooser(FastInstant now, size_t closes_before) {
 void LeaseHolder::ResumeCall(FastInstant now, RequestId number) {
   Call& call = calls_.at(number);
   const uint64_t sent_as = std::exchange(call.sent_as, 0);
-  call.is_in_doubt |= sent_as != 0 && IsDoubtful(call);
+  call.is_in_doubt |= sent_as != 0 && call.has_effect();
   call.retries = 0;
   if (sent_as != 0 && !call.is_repeatable()) {
     return Finish(now, number,

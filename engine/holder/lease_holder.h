@@ -34,7 +34,8 @@ enum class HolderRole : uint8_t {
   // outage begins. The agent renews them too, for a job that outlives the
   // holder's process.
   kJob,
-  // Nobody does: the holder acquires them, or acts for a script that has.
+  // They outlast the holder, which acquires them for a script, or acts for a
+  // script that has them.
   kScript,
 };
 
@@ -132,8 +133,6 @@ class LeaseHolder final : private LeaseSharing::Holder {
   void SendCall(FastInstant now, RequestId number, Call& call);
   bool AwaitsRenewal(const Call& call) const;
   bool MayWrite(RequestId number, Call& call);
-  // Whether a copy without an answer may have had an effect.
-  bool IsDoubtful(const Call& call) const;
   void ResumeCall(FastInstant now, RequestId number);
   void OnCallDue(FastInstant now, RequestId number);
   void OnCallReply(FastInstant now, const Sent& sent, AgentReply&& reply);

@@ -41,9 +41,6 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
   const FencingToken token = reply.answer.token;
   chooser_.NoteGrant(now, sent.ttl);
   if (!is_awaited) return OnLateGrant(now, sent, reply);
-  if (options_.role == HolderRole::kScript) {
-    return Finish(now, sent.number, std::move(reply.answer));
-  }
   Call& call = calls_.at(sent.number);
   AcquireLock& acquire = *call.as<AcquireLock>();
   // An earlier copy had this grant, and it is about to be released.

@@ -12,8 +12,15 @@ constexpr absl::Duration kSearchPause = absl::Milliseconds(50);
 
 LockSearch::LockSearch(FastInstant now, ClientRequest request,
                        absl::Duration timeout, LeaseHolder& holder)
-    : request_(std::move(request)), end_(now + timeout), number_(1) {
-  holder.SubmitForeign(now, number_, request_);
+    : request_(std::move(request)), end_(now + timeout) {
+  request_.is_portable = true;
+  Submit(now, request_, holder);
+}
+
+void LockSearch::Submit(FastInstant now, const ClientRequest& request,
+                        LeaseHolder& holder) {
+  number_ = number_.Next();
+  holder.SubmitForeign(now, number_, request);
 }
 
 std::optional<Answer> LockSearch::Advance(FastInstant now,
@@ -30,20 +37,38 @@ std::optional<Answer> LockSearch::Advance(FastInstant now,
     return std::nullopt;
   }
   ask_at_ = FastInstant::Never();
-  number_ = number_.Next();
-  holder.SubmitForeign(now, number_, request_);
+  Submit(now, request_, holder);
   return std::nullopt;
 }
 
 std::optional<Answer> LockSearch::Consider(FastInstant now, Answer&& answer,
                                            LeaseHolder& holder) {
+  const bool was_fetching = std::exchange(is_fetching_, false);
+  if (was_fetching && answer.outcome == Outcome::kOk) {
+    Submit(now, request_, holder);
+    return std::nullopt;
+  }
+  // Nothing has been written, whatever has become of the renewal.
+  if (answer.outcome == Outcome::kLeaving ||
+      (was_fetching && answer.outcome == Outcome::kUnknown)) {
+    answer.outcome = Outcome::kUnavailable;
+  }
   const bool is_unavailable = answer.outcome == Outcome::kUnavailable;
   // An owner names a lock only at one agent.
   if (request_.token().IsNone() ||
       (!is_unavailable && answer.outcome != Outcome::kNotHeld)) {
     return std::move(answer);
   }
-  is_moving_ = request_.is_portable && is_unavailable;
+  const bool needs_lock_here =
+      is_unavailable && request_.is<GrantRequest::Write>();
+  is_moving_ = needs_lock_here && request_.secret != 0;
+  if (needs_lock_here && !is_moving_ && !was_fetching && now < end_) {
+    ClientRequest renewal = request_;
+    renewal.as<GrantRequest>()->what = GrantRequest::Renew();
+    is_fetching_ = true;
+    Submit(now, renewal, holder);
+    return std::nullopt;
+  }
   if (!refusal_.has_value()) refusal_ = std::move(answer);
   if (holder.chooser().has_alternatives()) {
     holder.PassOver(now);

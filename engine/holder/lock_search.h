@@ -10,13 +10,14 @@
 
 namespace cachalot {
 
-// Renews, releases or writes a lock that another process has acquired. Only the
-// agent that has the lock can do that, so the search lets its holder pass from
-// agent to agent (README.md, H7).
+// Renews, releases or writes a lock that another process has acquired. Any
+// agent serves the lock of a script. For another lock, the search lets its
+// holder pass from agent to agent (README.md, H7).
 class LockSearch {
  public:
-  // With ClientRequest::is_portable, the lock may be on its way to another
-  // agent, and the search is repeated. The holder's requests are all its own.
+  // A request with a secret is that of a job. Its lock may be on its way to
+  // another agent, so the search is repeated. The holder's requests are all its
+  // own.
   LockSearch(FastInstant now, ClientRequest request, absl::Duration timeout,
              LeaseHolder& holder);
 
@@ -28,6 +29,8 @@ class LockSearch {
  private:
   std::optional<Answer> Consider(FastInstant now, Answer&& answer,
                                  LeaseHolder& holder);
+  void Submit(FastInstant now, const ClientRequest& request,
+              LeaseHolder& holder);
 
   ClientRequest request_;
   FastInstant end_;
@@ -36,6 +39,7 @@ class LockSearch {
   std::optional<Answer> answer_;   // not yet considered
   std::optional<Answer> refusal_;  // of an agent that lacks the lock
   bool is_moving_ = false;
+  bool is_fetching_ = false;  // a renewal brings the lock here for its write
 };
 
 }  // namespace cachalot

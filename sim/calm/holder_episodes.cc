@@ -230,21 +230,17 @@ void ReleaseThroughAnotherProcess(Stage& stage) {
     const Caller client =
         stage.AddClient({.role = role, .agents = {host}, .home = host});
     const Taken held = Take(stage, client, {stage.Key(), kEpisodeTtl});
-    const bool is_script = role == HolderRole::kScript;
-    stage.Demand(
-        held.grant.is_portable != is_script &&
-            stage.clients().Find(client.application)->is_idle() == is_script,
-        "a script's lock is the agent's alone");
+    stage.Demand(held.grant.is_portable, "the lock is portable");
     ScriptedClient(stage, host, {client.application.value()})
         .Ask(About(LocalOperation::kRelease, held.key, held.token()));
     stage.Wait(Stage::kPrompt);
-    stage.Demand(
-        is_script || stage.LastNotice(held.call).belief == Belief::kLost,
-        "the holder is notified");
+    stage.Demand(role == HolderRole::kScript ||
+                     stage.LastNotice(held.call).belief == Belief::kLost,
+                 "the holder is notified");
   }
 }
 
-// A command has the token of a script's lock, which only one agent knows.
+// A command has the token of a lock that only one agent knows.
 void SearchForALock(Stage& stage) {
   const std::vector<HostId> hosts = stage.ListHosts();
   const std::string key = stage.Key();
@@ -280,6 +276,34 @@ void SearchForALock(Stage& stage) {
   search(hosts, {key, token, "", GrantRequest::Release()}, Outcome::kOk, 3);
 }
 
+// The commands that follow `lock` may each reach another agent.
+void UseAScriptsLockEverywhere(Stage& stage) {
+  const std::vector<HostId> hosts = stage.ListHosts();
+  const auto add_command = [&](HostId agent) {
+    return stage.AddClient(
+        {.role = HolderRole::kScript, .agents = {agent}, .home = hosts[0]});
+  };
+  const Taken held =
+      Take(stage, add_command(hosts[0]), {stage.Key(), kEpisodeTtl});
+  const auto act = [&](HostId agent, auto what) {
+    const Caller command = add_command(agent);
+    const RequestId id =
+        stage.clients()
+            .Find(command.application)
+            ->Search(stage.world(),
+                     {.what = GrantRequest{held.key, held.token(), "", what}},
+                     kRequestTimeout);
+    stage.Expect({command, id}, Outcome::kOk, 4 * Stage::kPrompt);
+  };
+  act(hosts[1], GrantRequest::Renew{{.ttl = 3 * kEpisodeTtl}});
+  act(hosts[2], GrantRequest::Write{"moved"});
+  stage.Demand(
+      stage.HolderOf(held.key).lease_remaining > kEpisodeTtl &&
+          stage.Inspect(held.key).values == std::vector<std::string>{"moved"},
+      "the lock is renewed and written");
+  act(hosts[1], GrantRequest::Release());
+}
+
 }  // namespace
 
 std::vector<Episode> ListHolderEpisodes() {
@@ -290,7 +314,8 @@ std::vector<Episode> ListHolderEpisodes() {
           {"silent close", CloseASilentClient},
           {"takeover", TakeOverAJob},
           {"foreign release", ReleaseThroughAnotherProcess},
-          {"search", SearchForALock}};
+          {"search", SearchForALock},
+          {"script's lock", UseAScriptsLockEverywhere}};
 }
 
 }  // namespace cachalot::sim

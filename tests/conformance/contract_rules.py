@@ -62,8 +62,18 @@ def a_revocation_reaches_a_holder_whose_agent_is_silent(world, hold):
 
 
 @lock_rule("1.4")
-def an_agent_that_leaves_waits_for_the_application(world, hold):
+def a_client_that_can_move_keeps_its_lock_when_its_agent_leaves(world, hold):
     held = hold(fallback="socket")
+    done = held.agent.run("leave")
+    expect(done.returncode == 0, f"leave fails: {done.stderr}")
+    world.expect_kept(held.client, held.lock, at=world.hub)
+    held.release_all()
+    held.expect_end("released")
+
+
+@lock_rule("1.4")
+def an_agent_that_leaves_waits_for_the_application(world, hold):
+    held = hold()
     client, lock = held.client, held.lock
     with subprocess.Popen(held.agent.command("leave"), stdout=subprocess.DEVNULL):
         client.ask("await_stop", lock=lock["id"])

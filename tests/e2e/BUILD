@@ -280,6 +280,7 @@ sh_test(
     "full_disk_test",
     "orders_test",
     "recovery_test",
+    "script_lock_test",
     "stored_values_test",
 ]]
 

@@ -428,8 +428,8 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
 
   CLI::App& leave = AddClientCommand(
       app, line.client, "leave",
-      "Make this agent release its locks, leave the cluster for good and "
-      "exit\n\nThe "
+      "Make this agent leave the cluster for good and exit\n\nClients that "
+      "cannot move to another agent must release their locks. The "
       "cluster ends with its last member. If it has stored values, the command "
       "first prints what would be lost, and at a terminal waits 10s for "
       "Ctrl+C.",
@@ -446,6 +446,11 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
                 "confirm the end of a cluster with stored values, and do not "
                 "wait")
       ->excludes(dry_run);
+  // Clients have time to move and to release, and then the vote moves.
+  leave.preparse_callback(
+      [&line](size_t) { line.client.timeout = absl::Seconds(20); });
+  leave.get_option("--timeout")
+      ->description("how long to wait for an answer [20s]");
   leave.callback([&line] { line.exit_code = Leave(line.client, line.admin); });
 
   CLI::App& transfer = AddClientCommand(

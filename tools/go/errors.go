@@ -121,7 +121,6 @@ func toError(reply *wire.Reply) *Error {
 	}
 	if reply.Obstacle.Item != nil {
 		holder := toLockInfo(reply.Obstacle.Item)
-		holder.Token = Token(reply.Token)
 		err.Holder = &holder
 		if err.Reason == ErrHeld || err.Reason == ErrTimedOut {
 			err.Detail = fmt.Sprintf("owner %q at agent %q, token %v", holder.Owner, holder.Agent, holder.Token)

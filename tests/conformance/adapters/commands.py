@@ -145,5 +145,12 @@ class Adapter:
             process.kill()
         return {"label": leader.get("leader") or "", "value": leader.get("value", "")}
 
+    def await_leader(self, id, name):
+        with start("elect", name, "--json") as process:
+            lines = map(json.loads, process.stdout)
+            label = next((each["leader"] for each in lines if each.get("has_leader")), None)
+            process.kill()
+        return {"label": label} if label else {"outcome": "refused", "text": "it has ended"}
+
 
 serve("commands", Adapter())

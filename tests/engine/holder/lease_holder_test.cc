@@ -599,13 +599,13 @@ TEST_F(LeaseHolderTest, TheRenewalOfALostLockIsNotRepeated) {
   EXPECT_EQ(OutcomeOf(2), Outcome::kNotHeld);
 }
 
-TEST_F(LeaseHolderTest, AScriptLeavesItsLockToTheAgent) {
+TEST_F(LeaseHolderTest, TheLockOfAScriptOutlastsItsAgentAndItsCommand) {
   holder_ = LeaseHolder({.agents = 2, .role = HolderRole::kScript});
   Hold();
   const LocalRequest sent = Last(kAcquire).request;
-  EXPECT_TRUE(!sent.is_portable && sent.idempotency_key.empty());
-  EXPECT_EQ(sent_.size(), 1);
-  EXPECT_TRUE(holder_.is_idle());
+  EXPECT_TRUE(sent.is_portable);
+  EXPECT_FALSE(sent.idempotency_key.empty());
+  EXPECT_FALSE(sent.release_on_disconnect);
 }
 
 class LockSearchTest : public LeaseHolderTest {

@@ -542,7 +542,7 @@ components:
       enum: [exclusive, protected-write, shared, concurrent-write, concurrent-read, "null"]
     Permits:
       type: integer
-      description: The size of a semaphore. All its holders and waiters must send the same number. 0 is no semaphore.
+      description: The size of a semaphore. The request is granted only if at most this many permits are then taken. 0 is no semaphore.
       minimum: 0
       maximum: 65535
     Takes:
@@ -786,7 +786,7 @@ components:
         token: {$ref: "#/components/schemas/Token"}
         value: {type: string, maxLength: 4096, description: The empty string clears the value.}
         value_base64: {$ref: "#/components/schemas/Base64"}
-        stays: {type: boolean, description: Keep the value when the lock has no holders or waiters.}
+        stays: {type: boolean, description: "Keep this value and later ones when the lock has no holders or waiters, until an empty one is written."}
     RevokeRequest:
       type: object
       additionalProperties: false
@@ -1017,16 +1017,14 @@ components:
           enum: [refused, unknown]
         text: {type: string, description: What failed. The wording may change.}
         text_base64: {$ref: "#/components/schemas/Base64"}
-        token:
-          description: The token of `holder`.
-          allOf: [{$ref: "#/components/schemas/Token"}]
         holder: {$ref: "#/components/schemas/Holder"}
 
     Holder:
       description: The holder that stood in the way.
       type: object
-      required: [name, id, owner, remaining_ms, lease_remaining_ms, session_remaining_ms]
+      required: [token, name, id, owner, remaining_ms, lease_remaining_ms, session_remaining_ms]
       properties:
+        token: {$ref: "#/components/schemas/Token"}
         name: {type: string, description: The name of the holder's member.}
         name_base64: {$ref: "#/components/schemas/Base64"}
         id: {type: string}

@@ -26,6 +26,7 @@ void AddTimesLeft(JsonWriter& body, const LockInfo& lock) {
 }
 
 void WriteHolder(JsonWriter& body, const LockInfo& lock) {
+  AddToken(body, lock.token);
   body.AddText("name", lock.holder_name);
   body.Add("id", lock.holder.node.ToString());
   body.AddText("owner", lock.owner);
@@ -41,7 +42,6 @@ void AddToken(JsonWriter& body, const FencingToken& token) {
 
 void AddHolder(JsonWriter& body, const Answer& answer) {
   if (answer.holder.has_value()) {
-    AddToken(body, answer.holder->token);
     body.AddObject("holder", [&] { WriteHolder(body, *answer.holder); });
   }
 }

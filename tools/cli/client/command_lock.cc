@@ -80,9 +80,12 @@ Answer CommandLock::AwaitGrant(absl::Duration wait) {
     const AgentChooser::Link* const link = chooser.active();
     if (link != nullptr) {
       patience = WaitDeadline::After(options_.timeout);
-    } else if (patience.has_passed() || (!waits && chooser.is_unreachable())) {
+    } else if (!waits && chooser.is_unreachable()) {
       return give_up(
           {.outcome = Outcome::kUnavailable, .text = chooser.problem()});
+    } else if (patience.has_passed()) {
+      patience = WaitDeadline::Never();
+      Complain(absl::StrCat("waiting: ", chooser.problem()));
     }
     if (link != nullptr && link->greeting.has_value() &&
         !link->greeting->outage.empty() && quiet.has_passed() &&
@@ -114,20 +117,30 @@ absl::Duration CommandLock::UntilTurn() {
 
 absl::Duration CommandLock::Left() { return condition_.end() - Now(); }
 
-Answer CommandLock::Release(absl::Duration timeout, bool is_lost) {
-  const WaitDeadline deadline = WaitDeadline::After(timeout);
+Answer CommandLock::Ask(Request request, const WaitDeadline& deadline) {
   answer_.reset();
   last_request_ = last_request_.Next();
-  session_->holder().Submit(
-      Now(), last_request_,
-      ReleaseRequest{.key = key_, .token = token_, .is_lost = is_lost});
+  session_->holder().Submit(Now(), last_request_, std::move(request));
   for (session_->Turn(); !answer_.has_value() && !deadline.has_passed();
        session_->Turn()) {
     session_->Wait(deadline.left());
   }
+  return answer_.value_or(Answer{.outcome = Outcome::kUnknown});
+}
+
+Answer CommandLock::Renew(absl::Duration ttl) {
+  return Ask(RenewRequest{key_, token_, ttl},
+             WaitDeadline::After(options_.timeout));
+}
+
+Answer CommandLock::Release(absl::Duration timeout, bool is_lost) {
+  const WaitDeadline deadline = WaitDeadline::After(timeout);
+  Answer answer =
+      Ask(ReleaseRequest{.key = key_, .token = token_, .is_lost = is_lost},
+          deadline);
   // The holder releases a lock whose validity has ended by itself.
   CleanUp(std::min(deadline.left(), kCleanUpTimeout));
-  return answer_.value_or(Answer{.outcome = Outcome::kUnknown});
+  return answer;
 }
 
 void CommandLock::TakeOver(absl::FunctionRef<absl::Duration()> left) {

@@ -10,6 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "engine/holder/lease_holder.h"
+#include "io/os/wait_deadline.h"
 #include "io/thin/holder_session.h"
 #include "tools/cli/client/ask.h"
 #include "tools/cli/client/watched_lock.h"
@@ -25,8 +26,8 @@ class CommandLock : public WatchedLock, private HolderSession::Listener {
               uint64_t secret = 0)
       : options_(options), role_(role), secret_(secret) {}
 
-  // Waits for the answer, also across restarts of the agent. An interrupt ends
-  // the wait.
+  // Waits for the answer, also through an outage once an agent has answered. An
+  // interrupt ends the wait.
   Answer Acquire(AcquireRequest request);
 
   // REQUIRES of all that follows: it was granted.
@@ -49,6 +50,7 @@ class CommandLock : public WatchedLock, private HolderSession::Listener {
   bool has_other_agents() const override {
     return session_->holder().chooser().has_alternatives();
   }
+  Answer Renew(absl::Duration ttl);
   Answer Release(absl::Duration timeout, bool is_lost) override;
 
   // A copy of this object in another process has ended. `left` says how much
@@ -59,6 +61,7 @@ class CommandLock : public WatchedLock, private HolderSession::Listener {
   void OnAnswer(RequestId request, Answer&& answer) override;
   void OnNotice(const LeaseNotice& notice) override { condition_.Note(notice); }
   Answer AwaitGrant(absl::Duration wait);
+  Answer Ask(Request request, const WaitDeadline& deadline);
   // Lets the holder withdraw and release what it has to.
   void CleanUp(absl::Duration timeout);
   FastInstant Now() { return session_->ReadClock().fast; }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/holder/lock_search.h"
@@ -43,7 +44,6 @@ absl::Status CommandSession::Open() {
       .role = role_, .request_timeout = options_.timeout, .secret = secret_};
   if (role_ == HolderRole::kScript) holder.answer_margin = absl::ZeroDuration();
   auto session = OpenSession(options_, holder, this, options_.timeout);
-  is_cut_off_ = !session.ok();
   if (!session.ok()) return session.status();
   session_ = *std::move(session);
   return absl::OkStatus();
@@ -63,7 +63,6 @@ Answer CommandSession::Ask(Request request) {
     const FastInstant now = session_->ReadClock().fast;
     const FastInstant end = heard_at + options_.timeout + absl::Seconds(2);
     if (end <= now) {
-      is_cut_off_ = true;
       // Only a wait can be withdrawn. Any other request has timed out by now.
       holder.Withdraw(now, last_request_);
       return {.outcome = Outcome::kUnavailable,
@@ -97,16 +96,20 @@ void CommandSession::OnAnswer(RequestId request, Answer&& answer) {
 }
 
 Asked ActOnLock(const ClientOptions& options, GrantRequest request,
-                absl::string_view doing, uint64_t secret) {
-  // The watchdog of a job may be moving its lock to another agent.
-  const bool is_portable =
-      std::holds_alternative<GrantRequest::Write>(request.what) &&
-      !Environment(kJobSecretVariable).empty() &&
+                absl::string_view doing) {
+  // A job's secret lets it release and write its own lock, but a renewal with
+  // the secret would take the lock from the job's watchdog.
+  const bool may_be_of_job =
+      request.token.IsNone() ||
       request.token.ToString() == Environment("CACHALOT_TOKEN");
+  uint64_t secret = 0;
+  if (!may_be_of_job ||
+      std::holds_alternative<GrantRequest::Renew>(request.what) ||
+      !absl::SimpleAtoi(Environment(kJobSecretVariable), &secret)) {
+    secret = 0;
+  }
   Answer answer = CommandSession(options, HolderRole::kScript)
-                      .Search({.secret = secret,
-                               .what = std::move(request),
-                               .is_portable = is_portable});
+                      .Search({.secret = secret, .what = std::move(request)});
   if (answer.outcome != Outcome::kOk)
     return {.exit_code = Refuse(options, doing, answer)};
   return {.reply = LocalReply{{.answer = std::move(answer)}}};

@@ -36,8 +36,7 @@ class CommandSession : private HolderSession::Listener {
   // For a lock of another process, at whichever agent has it. Only once, and
   // instead of Ask().
   Answer Search(ClientRequest request);
-  // Whether the last answer is from no agent.
-  bool is_cut_off() const { return is_cut_off_; }
+  bool has_reached_agent() const { return session_ != nullptr; }
 
  private:
   void OnAnswer(RequestId request, Answer&& answer) override;
@@ -50,12 +49,11 @@ class CommandSession : private HolderSession::Listener {
   std::unique_ptr<HolderSession> session_;
   RequestId last_request_;  // none during Search()
   std::optional<Answer> answer_;
-  bool is_cut_off_ = false;
 };
 
 // As AskOrRefuse(), to renew, release or write a lock of another process.
 Asked ActOnLock(const ClientOptions& options, GrantRequest request,
-                absl::string_view doing, uint64_t secret = 0);
+                absl::string_view doing);
 
 }  // namespace cachalot::tools
 

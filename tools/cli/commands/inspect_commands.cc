@@ -202,7 +202,7 @@ ExitCode Follow(
   bool is_waiting = false;
   while (true) {
     const Answer answer = session.Ask(request);
-    if (session.is_cut_off()) return Refuse(options, doing, answer);
+    if (!session.has_reached_agent()) return Refuse(options, doing, answer);
     const bool was_waiting =
         std::exchange(is_waiting, answer.outcome == Outcome::kUnavailable);
     if (is_waiting) {

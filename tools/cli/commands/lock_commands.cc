@@ -12,7 +12,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
@@ -20,6 +19,7 @@
 #include "engine/jobs/job_status.h"
 #include "engine/types/backup.h"
 #include "engine/types/ids.h"
+#include "engine/types/limits.h"
 #include "engine/types/request.h"
 #include "engine/types/survival.h"
 #include "io/local/client.h"
@@ -83,26 +83,6 @@ void SayWhatReleasesIt(const ClientOptions& options,
   if (looks_like_flag) absl::StrAppend(&command, " -- ", QuoteWord(escaped));
   absl::StrAppend(&command, "\n");
   std::fputs(command.c_str(), stderr);
-}
-
-// Leaves the lock to the agent when this connection ends.
-Answer Keep(LocalClient& client, const LockArguments& arguments,
-            const FencingToken& token, const WaitDeadline& deadline) {
-  const absl::StatusOr<LocalReply> reply = client.Call(
-      GrantRequest{arguments.key, token, "", GrantRequest::Unbind()},
-      deadline.left());
-  if (reply.ok()) return reply->answer;
-  // The agent may have kept the lock, or keep it yet, and not give it back when
-  // the connection ends. It finds the release behind that request.
-  const absl::StatusOr<LocalReply> released = client.Call(
-      GrantRequest{arguments.key, token, "", GrantRequest::Release()},
-      GiveBackTimeout());
-  return {.outcome = Outcome::kUnavailable,
-          .text = absl::StrCat(
-              "the agent did not confirm the lock; ",
-              released.ok()
-                  ? "the lock was released"
-                  : "the lock is released when the agent resumes or exits")};
 }
 
 // What shows that renew and release come from the holder.
@@ -209,29 +189,29 @@ ExitCode Acquire(const ClientOptions& options, const LockArguments& arguments) {
   CommandLock lock(options, HolderRole::kScript);
   const Answer answer = lock.Acquire(ToAcquireRequest(arguments));
   if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);
-  LocalClient* const client = lock.session().Borrow();
-  if (client == nullptr) {
-    return Refuse(
-        options, doing,
-        {.outcome = Outcome::kUnavailable,
-         .text = "the agent closed the connection, which releases the lock"});
+  // Waits for the release, so that the next who tries finds the lock free.
+  const auto give_back = [&](absl::string_view why) {
+    const bool is_released =
+        lock.Release(GiveBackTimeout(), /*is_lost=*/false).outcome ==
+        Outcome::kOk;
+    return absl::StrCat(why, is_released ? "; the lock was released"
+                                         : "; the lock may stay for its lease");
+  };
+  // An acquire asks for at most this (contract.md, rule 1.10).
+  if (arguments.ttl > limits::ValidityMax()) {
+    Answer renewed = lock.Renew(arguments.ttl);
+    if (renewed.outcome != Outcome::kOk) {
+      renewed.text = give_back(absl::StrCat("the whole lease was not confirmed",
+                                            renewed.text.empty() ? "" : ": ",
+                                            renewed.text));
+      return Refuse(options, doing, renewed);
+    }
   }
   const absl::Status written =
       WriteDone(options, "locked", arguments, answer.token);
   if (!written.ok()) {
-    // Waited for, so that the next who tries finds it free.
-    static_cast<void>(client->Call(
-        GrantRequest{arguments.key, answer.token, "", GrantRequest::Release()},
-        GiveBackTimeout()));
-    Complain(absl::StrCat(doing, ": ", written.message(),
-                          "; the lock was released"));
+    Complain(absl::StrCat(doing, ": ", give_back(written.message())));
     return ExitCodeOf(written);
-  }
-  const Answer kept = Keep(*client, arguments, answer.token,
-                           WaitDeadline::After(options.timeout));
-  if (kept.outcome != Outcome::kOk) {
-    Complain(absl::StrCat("lost ", Escape(arguments.key), ": ", kept.text));
-    return ExitCodeOf(kept.outcome);
   }
   SayWhatReleasesIt(options, arguments, answer.token);
   return ExitCode::kOk;
@@ -253,13 +233,11 @@ ExitCode Renew(const ClientOptions& options, const LockArguments& arguments) {
 ExitCode Release(const ClientOptions& options, const LockArguments& arguments) {
   const absl::StatusOr<Proof> proof = FindProof(arguments, "release");
   if (!proof.ok()) return Fail(kProgram, proof.status());
-  uint64_t secret = 0;
-  if (!absl::SimpleAtoi(Environment(kJobSecretVariable), &secret)) secret = 0;
   const Asked asked =
       ActOnLock(options,
                 GrantRequest{arguments.key, proof->token, proof->owner,
                              GrantRequest::Release{arguments.heir}},
-                absl::StrCat("cannot release ", Escape(arguments.key)), secret);
+                absl::StrCat("cannot release ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   const FencingToken heirs = asked.reply->answer.token;
   if (!arguments.heir.empty() && heirs.IsNone()) {
@@ -303,35 +281,6 @@ ExitCode Verify(const ClientOptions& options, const LockArguments& arguments) {
   return Finish(WriteDone(options, "verified", arguments, *token));
 }
 
-namespace {
-
-// The answer to a revocation does not say what kind of holder it has, so this
-// looks at what becomes of the grant.
-std::string DescribeRevoked(ClientOptions options, const std::string& key,
-                            const LockInfo& holder) {
-  options.timeout = std::min(options.timeout, absl::Seconds(1));
-  const WaitDeadline deadline = WaitDeadline::After(absl::Milliseconds(300));
-  do {
-    const std::optional<LocalReply> reply =
-        AskQuietly(options, ClusterRequest{GetRequest{.key = key}});
-    if (!reply.has_value()) break;
-    const auto is_revoked = [&holder](const LockInfo& lock) {
-      return lock.token == holder.token;
-    };
-    if (!reply->answer.more &&
-        absl::c_none_of(reply->answer.locks, is_revoked)) {
-      return absl::StrCat("the grant has ended, with at most ",
-                          Words(holder.remaining),
-                          " left. If a script took it with `try` or `lock`, "
-                          "that script was not told, and may still be working");
-    }
-  } while (!deadline.has_passed() && Pause(absl::Milliseconds(20)));
-  return absl::StrCat("the grant ends when its holder releases it, within ",
-                      Words(holder.remaining), " at most");
-}
-
-}  // namespace
-
 ExitCode Revoke(const ClientOptions& options,
                 const RevokeArguments& arguments) {
   RevokeRequest request = {.key = arguments.key, .reason = arguments.reason};
@@ -349,12 +298,13 @@ ExitCode Revoke(const ClientOptions& options,
     return Finish(WriteJson(ObjectToJson(WriteRevoked, arguments.key, holder),
                             WaitDeadline::After(options.timeout)));
   }
-  const std::string fate = DescribeRevoked(options, arguments.key, holder);
   return Finish(WriteOutput(
       absl::StrCat("revoked ", Escape(arguments.key), " from ",
                    Escape(holder.holder_name), holder.owner.empty() ? "" : " (",
                    Escape(holder.owner), holder.owner.empty() ? "" : ")",
-                   ", token ", holder.token.ToString(), "; ", fate, "\n"),
+                   ", token ", holder.token.ToString(),
+                   "; the grant ends when its holder releases it, within ",
+                   Words(holder.remaining), " at most\n"),
       WaitDeadline::After(options.timeout)));
 }
 

@@ -109,7 +109,7 @@ class Locker:
         mode: "shared" lets others hold the lock who also say so: for those that
             only read what it protects.
         permits: makes the lock a semaphore with so many permits, of which this
-            takes `takes`. All must say the same number.
+            takes `takes`. Callers may differ on it during a deploy.
         holding: locks that the caller has and keeps while it waits. They are
             not in its way: so it can take a lock once more, or in another mode.
             Deadlock is raised if it waited for somebody who waits for them.
