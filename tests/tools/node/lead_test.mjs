@@ -45,6 +45,12 @@ check("an outage that fails a call of the work does not end lead", async ({ a, l
   await log.until(/failed in an outage.*no answer/);
 });
 
+check("an error whose causes form a cycle is passed on", async ({ a }) => {
+  const error = new Error("first");
+  error.cause = new Error("second", { cause: error });
+  await assert.rejects(a.lead("cycle", {}, () => Promise.reject(error)), (it) => it === error);
+});
+
 const ENDINGS = {
   "a shutdown": (_, shutdown) => shutdown.abort(),
   "a drain": (client) => client.drain(LONG_MS),

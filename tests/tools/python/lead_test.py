@@ -79,6 +79,11 @@ class WithDouble(unittest.TestCase):
         self.shutdown.set()
         self.assertIs(leading.exception(PATIENCE_S), work.error)
 
+    def test_an_error_whose_causes_form_a_cycle_is_passed_on(self):
+        first, second = KeyError(), ValueError()
+        first.__cause__, second.__cause__ = second, first
+        self.assertRaises(KeyError, self.election.lead, mock.Mock(side_effect=first))
+
     def test_an_outage_that_fails_a_call_of_the_work_does_not_end_the_call(self):
         wrapped = RuntimeError("the step has failed")
         wrapped.__cause__ = cachalot.Unavailable("no leader")

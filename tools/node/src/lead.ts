@@ -110,8 +110,12 @@ class Candidate {
 
 /** Whether this client has reported an outage, also as the cause of the work's own error. */
 function isOutage(error: unknown): boolean {
-  if (error instanceof CachalotError) return OUTAGES.includes(error.code);
-  return error instanceof Error && error.cause !== error && isOutage(error.cause);
+  // Causes can form a cycle.
+  for (const seen = new Set(); error instanceof Error && !seen.has(error); error = error.cause) {
+    if (error instanceof CachalotError) return OUTAGES.includes(error.code);
+    seen.add(error);
+  }
+  return false;
 }
 
 /** What `throwIfAborted`, Node's own functions and this client throw at a shutdown. */

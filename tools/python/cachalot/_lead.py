@@ -38,9 +38,13 @@ class Drainable(Protocol):
 
 def _is_outage(error: Optional[BaseException]) -> bool:
     """Whether this package has reported an outage, also as the cause of the work's own error."""
-    if isinstance(error, (Unavailable, OutcomeUnknown)):
-        return not isinstance(error, Closed)
-    return error is not None and error.__cause__ is not error and _is_outage(error.__cause__)
+    seen: set[int] = set()  # Causes can form a cycle.
+    while error is not None and id(error) not in seen:
+        if isinstance(error, (Unavailable, OutcomeUnknown)):
+            return not isinstance(error, Closed)
+        seen.add(id(error))
+        error = error.__cause__
+    return False
 
 
 class Candidacy:

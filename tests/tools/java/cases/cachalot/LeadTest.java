@@ -96,6 +96,15 @@ final class LeadTest {
   }
 
   @Test
+  void aFailureWhoseCausesFormACycleIsPassedOn() throws Exception {
+    Task<Boolean> leader = lead(client, LONG);
+    Exception failure = new IllegalStateException();
+    failure.initCause(new Exception(failure));
+    terms.take().end.complete(failure);
+    leader.failure(IllegalStateException.class);
+  }
+
+  @Test
   void aDrainStopsTheWorkAndWaitsForIt() throws Exception {
     Task<Boolean> leader = lead(client, LONG);
     Term term = terms.take();

@@ -5,6 +5,9 @@ import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Threads;
 import java.lang.System.Logger.Level;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -150,10 +153,14 @@ final class Candidate<E extends Exception> {
 
   /** Whether this library has reported an outage, also as the cause of the work's own failure. */
   private static boolean isOutage(Throwable failure) {
-    if (failure instanceof CachalotException error) {
-      return error.reason() == Reason.UNAVAILABLE;
+    // Causes can form a cycle.
+    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    for (Throwable each = failure; each != null && seen.add(each); each = each.getCause()) {
+      if (each instanceof CachalotException error) {
+        return error.reason() == Reason.UNAVAILABLE;
+      }
     }
-    return failure != null && isOutage(failure.getCause());
+    return false;
   }
 
   /** The last of these is a refused acquire, or {@link HeldLock#checkHeld} after a close. */
