@@ -692,7 +692,7 @@ class Processes(ClientTest):
             "0 None True\n",
         )
 
-    def test_locks_are_released_after_the_exit_handlers(self):
+    def test_a_lock_outlasts_the_exit_handlers_and_ends_with_the_process(self):
         errors = self.run_program(
             """
             import atexit
@@ -701,13 +701,34 @@ class Processes(ClientTest):
             """,
             "None\n",
         )
-        self.assertEqual((errors, self.last_event()), ("", "released"))
+        self.assertEqual(errors, "")
+        self.assert_ends_with_its_process()
+
+    def test_a_lock_outlasts_the_finalizers_of_its_process(self):
+        process = self.start_program(
+            """
+            class LastWrite:
+                def __del__(self, read=os.read, write=os.write):
+                    write(1, b"writing\\n")
+                    read(0, 1)
+            last, held = LastWrite(), cluster.lock(key, 3600)
+            """
+        )
+        self.assertEqual(process.stdout.readline(), "writing\n")
+        self.assertRaises(cachalot.AlreadyHeld, self.cluster.lock, self.key, wait=0)
+        self.assertEqual(process.communicate(timeout=PATIENCE_S), ("", ""))
+        self.assert_ends_with_its_process()
+
+    def assert_ends_with_its_process(self):
+        await_true("its end", lambda: self.last_event() != "granted")
+        self.assertEqual(self.last_event(), "lost")
 
     def test_an_open_block_does_not_delay_the_exit(self):
         errors = self.run_program("held = cluster.lock(key, 3600).__enter__()")
-        self.assertEqual((errors, self.last_event()), ("", "released"))
+        self.assertEqual(errors, "")
+        self.assert_ends_with_its_process()
 
-    def test_locks_are_released_at_the_end_of_a_worker_process(self):
+    def test_a_lock_ends_with_its_worker_process(self):
         self.run_program(
             """
             import multiprocessing
@@ -720,7 +741,7 @@ class Processes(ClientTest):
             worker.join()
             """
         )
-        self.assertEqual(self.last_event(), "released")
+        self.assert_ends_with_its_process()
 
     def test_the_locks_of_a_worker_process_last_until_its_threads_end(self):
         self.run_program(
@@ -740,7 +761,7 @@ class Processes(ClientTest):
             """,
             "True None\n",
         )
-        self.assertEqual(self.last_event(), "released")
+        self.assert_ends_with_its_process()
 
     def test_the_lock_of_a_daemon_thread_ends_only_with_the_process(self):
         self.run_program(
@@ -755,8 +776,7 @@ class Processes(ClientTest):
             is_held.wait()
             """
         )
-        await_true("its end", lambda: self.last_event() != "granted")
-        self.assertEqual(self.last_event(), "lost")
+        self.assert_ends_with_its_process()
 
     def test_a_paused_process_knows_of_its_loss(self):
         process = self.start_program(

@@ -191,17 +191,11 @@ class Driver:
         self.holder.close()
         self._closings.append(future)
 
-    def _close_and_release(self, future: Future) -> None:
-        self.begin_close(future)
-        for lease in self.holder.leases.granted():
-            self.holder.leases.release(lease)
-
     def end_at_exit(self) -> None:
         if self._is_running and self.end is None and not self.is_inherited:
-            # A daemon thread works on until the process ends, so no lock may pass on before.
-            end = self.begin_close if _process.has_other_threads() else self._close_and_release
-            self.post(functools.partial(end, closed := Future()))
-            closed.wait(min(self.holder.timeout, CLOSE_PATIENCE))
+            # Threads, finalizers and the flush of files work on until the process ends, so no lock
+            # is released. The agent frees them afterwards.
+            self.close().wait(min(self.holder.timeout, CLOSE_PATIENCE))
         if not self.losses.is_idle and not self.is_inherited:
             self.losses.flush(logged := Future())
             logged.wait(_losses.LOG_PATIENCE)

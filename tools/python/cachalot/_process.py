@@ -18,7 +18,6 @@ from cachalot._library import C, MemberHandle, logger
 
 _LOG_INTERVAL = 0.1  # seconds
 _BLOCK_POLL_INTERVAL = 0.005
-_LOG_THREAD = "cachalot-log"
 
 
 class Guest(Protocol):
@@ -30,12 +29,6 @@ class Guest(Protocol):
 
 def end_at_exit(guest: Guest) -> None:
     _process.add_guest(guest)
-
-
-def has_other_threads() -> bool:
-    """Whether the program has a thread besides the caller, which may be working under a lock."""
-    ours = threading.current_thread(), threading.main_thread()
-    return any(each not in ours and each.name != _LOG_THREAD for each in threading.enumerate())
 
 
 class Block(NamedTuple):
@@ -163,7 +156,7 @@ class _Process:
             if self._has_thread:
                 return
             self._has_thread = True
-        threading.Thread(target=self._pass_logs_on, name=_LOG_THREAD, daemon=True).start()
+        threading.Thread(target=self._pass_logs_on, name="cachalot-log", daemon=True).start()
 
     def add_guest(self, guest: Guest) -> None:
         is_first = not self._guests
