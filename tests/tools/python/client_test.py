@@ -231,6 +231,17 @@ class Locks(ClientTest):
         with self.assertRaises(cachalot.LockLost), other.lock(self.key, HOUR):
             other.close()
 
+    def test_a_block_exits_with_success_after_a_close_only_while_its_lock_is_kept(self):
+        for error in SystemExit, cachalot.LockLost:
+            other = cachalot.connect(self.agent.socket)
+            with self.assertRaises(error), other.lock(self.key, 3) as held:
+                other.close()
+                self.assertEqual(held.remaining, 0)
+                if error is cachalot.LockLost:
+                    self.cluster.revoke(self.key, "enough")
+                    self.cluster.lock(self.key, wait=PATIENCE_S).release()
+                raise SystemExit(0)
+
     def test_a_close_frees_no_lock_before_its_holder_has_ended(self):
         other = cachalot.connect(self.agent.socket)
         entered, told, stopped = (threading.Event() for _ in range(3))

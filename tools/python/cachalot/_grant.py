@@ -307,6 +307,11 @@ class ClientGrant(Grant):
         return 0
 
     def loss_reason(self) -> str:
+        driver, lease = self._driver, self._lease
+        # A close keeps the lock, so a loss can follow it.
+        if self._loss == CLOSING and not driver.is_inherited:
+            if not lease.is_kept or lease.valid_until <= driver.clock.read():
+                return "it expired or was revoked after its client was closed"
         return self._loss or "none"
 
     def lost(self) -> Signal:
