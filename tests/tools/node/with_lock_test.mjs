@@ -181,13 +181,15 @@ check("a handle is released once, and reports a loss", async (a, b) => {
   assert.deepEqual((await a.get("handle")).holders, []);
 });
 
-test("disposal reports a loss, unless the signal has thrown it", async () => {
+test("disposal reports a loss, also one that the block has seen", async () => {
   const cluster = new Cluster();
-  const [silent, told] = await Promise.all([cluster.acquire("a"), cluster.acquire("b")]);
-  for (const key of "ab") cluster.lose(key, "for the test");
-  await assert.rejects(silent[Symbol.asyncDispose](), { reason: "for the test" });
-  assert.throws(() => told.signal.throwIfAborted(), LockLostError);
-  await told[Symbol.asyncDispose]();
+  const locks = await Promise.all([..."abc"].map((key) => cluster.acquire(key)));
+  for (const { key } of locks) cluster.lose(key, "for the test");
+  assert.throws(() => locks[1].signal.throwIfAborted(), LockLostError);
+  assert.ok(locks[2].signal.reason instanceof LockLostError);
+  for (const lock of locks) {
+    await assert.rejects(lock[Symbol.asyncDispose](), { reason: "for the test" });
+  }
   assert.throws(() => cluster.lose("a"), { code: "not-held" });
   await cluster[Symbol.asyncDispose]();
 });
@@ -221,29 +223,6 @@ test("a loss after close refuses writes, and is the reason that is reported", as
     cluster.lose("key", "for the test");
     return assert.rejects(lock.setValue("late"), { code: "not-held" });
   }), (error) => error.reason === "for the test" && !error.cause);
-});
-
-test("disposal does not repeat a reason that the program has read", async () => {
-  const cluster = new Cluster();
-  const [early, told] = await Promise.all([cluster.acquire("a"), cluster.acquire("b")]);
-  for (const { key, signal } of [early, told]) {
-    assert.equal(signal.reason, undefined);
-    cluster.lose(key);
-  }
-  assert.ok(told.signal.reason instanceof LockLostError);
-  await told[Symbol.asyncDispose]();
-  await assert.rejects(early[Symbol.asyncDispose](), LockLostError);
-});
-
-test("disposal reports a loss whose reason only a listener has read", async () => {
-  const cluster = new Cluster();
-  const lock = await cluster.acquire("key");
-  const { signal } = lock;
-  // As `fetch` does, even after its response.
-  signal.addEventListener("abort", () => signal.reason);
-  cluster.lose("key");
-  assert.ok(signal.aborted);
-  await assert.rejects(lock[Symbol.asyncDispose](), LockLostError);
 });
 
 check("a lock that is revoked before `detach` is released by it", async (a, b) => {

@@ -28,7 +28,7 @@ export interface Lock {
 export interface LockHandle extends Lock {
   /** Rejects with a LockLostError if the holder had to stop. Later calls do nothing. */
   release(): Promise<void>;
-  /** Like `release`, but does not repeat a reason taken from `signal` outside its listeners. */
+  /** The same as `release`. */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
@@ -69,16 +69,13 @@ export class Hold {
 
   async handle(): Promise<LockHandle> {
     if (this.session.isDraining) return this.session.refuse(this.lease);
-    const end = async (isQuiet: boolean): Promise<void> => {
-      const loss = this.released || isQuiet ? undefined : this.loss();
+    const release = async (): Promise<void> => {
+      const loss = this.released ? undefined : this.loss();
       await this.release();
       if (loss) throw loss;
     };
-    if (this.loss()) await end(false);
-    return Object.assign(this.lock(), {
-      release: () => end(false),
-      [Symbol.asyncDispose]: () => end(this.live?.isReasonRead ?? false),
-    });
+    if (this.loss()) await release();
+    return Object.assign(this.lock(), { release, [Symbol.asyncDispose]: release });
   }
 
   lock(): Lock {

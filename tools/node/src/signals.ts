@@ -20,22 +20,13 @@ export function onAbort(signal: AbortSignal, subscriber: () => void): () => void
 
 /** A signal that asks `reasonNow` whenever it is read, so that it is right after a pause. */
 export class LiveSignal {
-  /** The program has taken the reason, from `reason` or `throwIfAborted`. */
-  isReasonRead = false;
   readonly signal: AbortSignal;
   private readonly controller = new AbortController();
   private reason?: Error;
-  private isDispatching = false;
 
   constructor(private readonly reasonNow: () => Error | undefined) {
-    const read = (): Error | undefined => {
-      const reason = this.update();
-      // The listener of `fetch` reads the reason even after its response, and tells nobody.
-      if (reason && !this.isDispatching) this.isReasonRead = true;
-      return reason;
-    };
     const throwIfAborted = (): void => {
-      const reason = read();
+      const reason = this.update();
       if (reason) throw reason;
     };
     const { signal } = this.controller;
@@ -46,17 +37,13 @@ export class LiveSignal {
     };
     this.signal = Object.defineProperties(signal, {
       aborted: { get: isAborted, configurable: true },
-      reason: { get: read, configurable: true },
+      reason: { get: () => this.update(), configurable: true },
       throwIfAborted: { value: throwIfAborted, configurable: true, writable: true },
     });
   }
 
   update(): Error | undefined {
-    if (!this.reason && (this.reason = this.reasonNow())) {
-      this.isDispatching = true;
-      this.controller.abort(this.reason);
-      this.isDispatching = false;
-    }
+    if (!this.reason && (this.reason = this.reasonNow())) this.controller.abort(this.reason);
     return this.reason;
   }
 }
