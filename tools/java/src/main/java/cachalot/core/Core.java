@@ -178,6 +178,10 @@ public final class Core {
     }
   }
 
+  public boolean hasReachedAgent() {
+    return membership.hasReachedAgent();
+  }
+
   /** Whether the client holds a lock or awaits an answer. */
   public boolean isBusy() {
     return !calls.isEmpty() || !leases.isEmpty();
