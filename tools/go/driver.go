@@ -7,6 +7,7 @@ import (
 	"errors"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/cachalot/internal/boottime"
@@ -46,8 +47,9 @@ type driver struct {
 	afterTurn func()        // may be nil
 	stopped   chan struct{} // closed when the holder is closed and has cleaned up
 
-	inbox  inbox
-	danger danger
+	inbox       inbox
+	danger      danger
+	wasAnswered atomic.Bool // an agent has served a request, if only a hello
 
 	onFailure func()        // tells the holders; nil until there is one
 	failed    chan struct{} // closed when a panic has left the holder halfway through a change
@@ -236,6 +238,9 @@ func (d *driver) serve(ctx context.Context, link *holder.Link, a *agent) {
 	deliver := func(responses []wire.Response) {
 		d.do(func() {
 			for _, each := range responses {
+				if !d.wasAnswered.Load() && each.Body.IsOK() {
+					d.wasAnswered.Store(true)
+				}
 				d.holder.Chooser.OnReply(link, each.ID, each.Body)
 			}
 		})

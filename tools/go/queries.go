@@ -186,7 +186,8 @@ type Watcher struct {
 	events      []Event
 }
 
-// Watch returns a Watcher of key. options may be nil.
+// Watch returns a Watcher of key. options may be nil. Once an agent has answered
+// this coordinator, Watch waits through an outage until ctx ends.
 func (c *Coordinator) Watch(ctx context.Context, key string, options *WatchOptions) (*Watcher, error) {
 	w := &Watcher{coordinator: c, key: key}
 	if options != nil {
@@ -195,7 +196,11 @@ func (c *Coordinator) Watch(ctx context.Context, key string, options *WatchOptio
 	if w.cursor != "" {
 		return w, nil
 	}
-	reply, err := c.read(ctx, "events", w.request(""))
+	wasAnswered := c.driver.wasAnswered.Load()
+	reply, err := c.ask(ctx, "events", w.request(""), wasAnswered)
+	if err != nil && err.Reason == ErrUnavailable && !wasAnswered && c.driver.wasAnswered.Load() {
+		reply, err = c.ask(ctx, "events", w.request(""), true)
+	}
 	if err != nil {
 		return nil, err.of("watch", key)
 	}

@@ -150,6 +150,9 @@ class Adapter:
         leader = self.client.election(name).leader() or cachalot.Leader(0, "", b"")
         return {"label": leader.label, "value": leader.value.decode()}
 
+    def await_leader(self, id, name):
+        return {"label": next(filter(None, self.client.election(name).observe())).label}
+
     def detach(self, id, lock):
         return {"ticket": self.objects[lock].detach()}
 

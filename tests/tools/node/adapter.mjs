@@ -86,6 +86,9 @@ const operations = {
     if (value) await holds.get(id).lock.proclaim(value);
     return { token };
   },
+  async await_leader({ name }) {
+    for await (const leader of client.observe(name)) if (leader) return { label: leader.label };
+  },
   async leader({ name }) {
     const { label = "", value = "" } = await client.leader(name) ?? {};
     return { label, value };

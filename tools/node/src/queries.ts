@@ -61,10 +61,10 @@ const holdersOf = ({ token, owner, holder, mode = "exclusive" }: Row): Holder[] 
   token ? [serializable({ token: BigInt(token), owner, member: holder, mode })] : [];
 
 export async function snapshot(
-  session: Session, key: string, signal?: AbortSignal, isEndless = false,
+  session: Session, key: string, signal?: AbortSignal, isOfWatch = false,
 ) {
   const { locks, waiters, more, value = "", cursor } =
-    await session.read<LockPage>("lock", { key }, signal, isEndless);
+    await session.read<LockPage>("lock", { key }, signal, isOfWatch);
   const state: LockState = {
     key, value, holders: locks.flatMap(holdersOf), waiters: locks[0]?.waiters ?? waiters.length,
     more,
@@ -73,14 +73,14 @@ export async function snapshot(
 }
 
 export async function list(
-  session: Session, prefix: string, signal?: AbortSignal, isEndless = false,
+  session: Session, prefix: string, signal?: AbortSignal, isOfWatch = false,
 ) {
   const found: LockSummary[] = [];
   let last: Row | undefined;
   for (let more = true; more;) {
     const after = last?.key_base64 ? { after_base64: last.key_base64 } : { after: last?.key };
     const page = await session.read<{ locks: Row[]; more: boolean }>(
-      "locks", { prefix, ...after, after_token: last?.token }, signal, isEndless);
+      "locks", { prefix, ...after, after_token: last?.token }, signal, isOfWatch);
     for (const row of page.locks) {
       if (row.key !== last?.key) found.push({ key: row.key, holders: [], waiters: row.waiters });
       found[found.length - 1].holders.push(...holdersOf(row));
@@ -94,8 +94,8 @@ export async function list(
 export async function* watch(
   session: Session, key: string, signal?: AbortSignal,
 ): AsyncGenerator<LockEvent, void> {
-  for (let hasBegun = false; ; hasBegun = true) {
-    const start = await snapshot(session, key, signal, hasBegun);
+  for (;;) {
+    const start = await snapshot(session, key, signal, true);
     yield { kind: "snapshot", state: start.state };
     for await (const row of eventsAfter(session, { key }, start.cursor, signal)) {
       yield serializable(changeOf(row));
@@ -106,10 +106,10 @@ export async function* watch(
 export async function* watchPrefix(
   session: Session, prefix: string, signal?: AbortSignal,
 ): AsyncGenerator<PrefixEvent, void> {
-  for (let hasBegun = false; ; hasBegun = true) {
+  for (;;) {
     // A list has many pages, so the cursor comes first and no change falls between the two.
-    const { cursor } = await session.read<EventPage>("events", { prefix }, signal, hasBegun);
-    yield { kind: "snapshot", locks: await list(session, prefix, signal, hasBegun) };
+    const { cursor } = await session.read<EventPage>("events", { prefix }, signal, true);
+    yield { kind: "snapshot", locks: await list(session, prefix, signal, true) };
     for await (const row of eventsAfter(session, { prefix }, cursor, signal)) {
       yield serializable({ key: row.key, ...changeOf(row) });
     }
@@ -121,7 +121,8 @@ async function* eventsAfter(
   session: Session, keys: { key?: string; prefix?: string }, cursor: string, signal?: AbortSignal,
 ): AsyncGenerator<EventRow, void> {
   for (;;) {
-    const page = await session.read<EventPage>("events", { ...keys, cursor, wait: "30s" }, signal);
+    const body = { ...keys, cursor, wait: "30s" };
+    const page = await session.read<EventPage>("events", body, signal, true);
     if (page.missed) return;
     yield* page.events;
     cursor = page.cursor;

@@ -62,10 +62,21 @@ export class Session {
     return this.call((done) => this.core.adopt(former, claim, terms, done), signal, true);
   }
 
-  /** An endless read has no timeout, so it outlasts any outage. */
-  read<T>(route: string, body: Body, signal?: AbortSignal, isEndless = false): Promise<T> {
-    const isWait = isEndless || route === "events";
-    return this.call((done) => this.core.read(route, body, done, isEndless), signal, isWait);
+  /**
+   * A read of a watch outlasts any outage. It fails after the timeout only if no agent has ever
+   * answered, so that a wrong address is an error.
+   */
+  async read<T>(route: string, body: Body, signal?: AbortSignal, isOfWatch = false): Promise<T> {
+    const { chooser } = this.core;
+    const isEndless = isOfWatch && chooser.wasReached;
+    try {
+      return await this.call(
+        (done) => this.core.read(route, body, done, isEndless), signal, isOfWatch);
+    } catch (error) {
+      const isOutage = error instanceof CachalotError && error.code === "unavailable";
+      if (!isOutage || !isOfWatch || isEndless || !chooser.wasReached) throw error;
+      return this.read(route, body, signal, isOfWatch);
+    }
   }
 
   verify(key: string, token: string): Promise<unknown> {

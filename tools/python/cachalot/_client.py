@@ -234,7 +234,7 @@ class Client(Locker):
         cancel: Optional[CancelEvent] = None,
     ) -> Iterator[Event]:
         """The events of `key`, or of all keys with that prefix, from now or from the `cursor`
-        of get(). It goes on when agents restart, and ends after `wait`."""
+        of get(). It goes on through outages, and ends after `wait`."""
         feed = _queries.Feed(key, prefix, cursor, wait)
         self._run(feed.begin(), cancel)
 

@@ -147,7 +147,7 @@ class Election(_Candidate):
     def observe(self, *, cancel: Optional[CancelEvent] = None) -> Iterator[Optional[Leader]]:
         """The present leader, and then each change. Of rapid changes it yields the last."""
         client = self._client()
-        state = client.get(self.key)
+        state = client._run(_queries.first_state(self.key), cancel)
         told = _leader_of(state)
         yield told
         while True:
@@ -173,7 +173,7 @@ class AsyncElection(_Candidate):
 
     async def observe(self) -> AsyncIterator[Optional[Leader]]:
         client = self._client()
-        state = await client._run_async(_queries.get(self.key, events=False))
+        state = await client._run_async(_queries.first_state(self.key))
         told = _leader_of(state)
         yield told
         while True:

@@ -30,7 +30,7 @@ class Outages:
             return
         self._look_at = now + min(holder.timeout / 10, 1)
         problem = holder.chooser.problem()
-        stuck = [it for it in holder.calls.open if it.waits and (problem or _is_refused(it))]
+        stuck = [it for it in holder.calls.open if _waits(it) and (problem or _is_refused(it))]
         if stuck and self._report_at is None:
             self._report_at = now + holder.timeout
         elif stuck and self._report_at is not None and self._report_at <= now:
@@ -46,6 +46,11 @@ class Outages:
         more = {0: "", 1: ", as does 1 other call"}.get(others, f", as do {others} other calls")
         arguments = "still waiting for the lock %r%s: %s", key, more, problem
         self._aside.run(functools.partial(logger.warning, *arguments))
+
+
+def _waits(call: Call) -> bool:
+    """An observer's read waits too."""
+    return call.waits or (call.route == "lock" and call.answer_by == NEVER)
 
 
 def _is_refused(call: Call) -> bool:

@@ -25,6 +25,10 @@ _ANSWER_SECONDS = 10.0
 Plan = Generator[Query, Json, T]
 
 
+class _FirstRead(Query):
+    """What a watch or an observer begins with. It outlasts an outage, but not a wrong address."""
+
+
 class Asking:
     """A query on the driver's thread."""
 
@@ -40,9 +44,16 @@ class Asking:
             answer: Handler = self.future.set
             if not query.is_wait:
                 answer = driver.bounded_waits.add(self.future, has_effect=query.has_effect)
-            self._call = driver.holder.query(query, answer)
+            holder = driver.holder
+            self._call = holder.query(query, answer)
+            if isinstance(query, _FirstRead) and not holder.chooser.was_reached:
+                holder.timers.set(holder.timers.now + holder.timeout, self._fail_unless_reached)
 
         self._driver.post(command)
+
+    def _fail_unless_reached(self) -> None:
+        if self._call is not None and not self._driver.holder.chooser.was_reached:
+            self._driver.holder.calls.give_up(self._call)
 
     def end(self) -> None:
         def command() -> None:
@@ -109,7 +120,8 @@ class Feed:
 
     def begin(self) -> Plan[None]:
         if self.cursor is None:
-            self.cursor = (yield Query("events", self._subject))["cursor"]
+            body = yield _FirstRead("events", self._subject, self._end + _ANSWER_SECONDS)
+            self.cursor = body["cursor"]
 
     def read(self) -> Plan[list[Event]]:
         left = max(0, self._end - self._clock.read())
@@ -120,6 +132,11 @@ class Feed:
         if body["missed"]:
             return [Event("missed", self._key.decode(errors="surrogateescape"))]
         return _results.to_events(body)
+
+
+def first_state(key: Text) -> Plan[LockState]:
+    body = text_field("key", to_key(key)) | {"events": False}
+    return _results.to_state((yield _FirstRead("lock", body, NEVER)))
 
 
 def await_change(key: Text, cursor: str) -> Plan[LockState]:

@@ -204,6 +204,12 @@ func (a *adapter) read(ctx context.Context, r *request, response object) error {
 		response["kind"], response["key"], response["owner"] = event.Kind, event.Key, event.Owner
 		response["token"], response["detail"] = event.Token.String(), fmt.Sprintf("%+v", event)
 		return err
+	case "await_leader":
+		leader, err := a.Election(r.Name).AwaitChange(ctx, nil)
+		if err == nil {
+			response["label"] = leader.Label
+		}
+		return err
 	case "leader":
 		leader, err := a.Election(r.Name).Leader(ctx)
 		if leader == nil {

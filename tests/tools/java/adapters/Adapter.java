@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -147,6 +148,8 @@ public final class Adapter {
         response.with("keys", found.stream().map(LockSummary::key).toList())
             .with("detail", found.toString());
       }
+      case "await_leader" -> response.with("label", client().election(request.text("name"))
+          .awaitChange(Optional.empty()).orElseThrow().label());
       case "watch" -> watches.put(request.number("id"),
           request.flag("is_prefix") ? client().watchPrefix(key) : client().watch(key));
       case "next" -> {

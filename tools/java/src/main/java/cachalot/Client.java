@@ -299,7 +299,9 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Returns the events of a lock from now on.
+   * Returns the events of a lock from now on. Once an agent has answered this client, the call
+   * waits through an outage. An interrupt, or a leadership in danger, ends that wait, and the
+   * watch then begins with the event {@code missed}.
    *
    * @param key the lock's key, of 1 to 1024 bytes
    * @return a watch, which the caller must close
@@ -312,7 +314,7 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Returns the events of all locks whose keys have a prefix, from now on.
+   * Like {@link #watch}, for all locks whose keys have a prefix.
    *
    * @param prefix the beginning of the keys; the empty string matches all
    * @return a watch, which the caller must close

@@ -1,5 +1,6 @@
 package cachalot;
 
+import cachalot.core.Core;
 import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Clock;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.function.Consumer;
 
 /** The events of some locks. It outlasts outages. One thread reads it, and any may close it. */
 public final class Watch implements AutoCloseable {
@@ -18,6 +20,7 @@ public final class Watch implements AutoCloseable {
   private final String subject;
   private final Fields query;
   private final Queue<Event> events = new ArrayDeque<>();
+  /** Null if the watch has yet to begin, and so may miss events. */
   private String cursor;
   private Result<Reply> poll;
   /** Only the loop's thread uses it. */
@@ -25,7 +28,14 @@ public final class Watch implements AutoCloseable {
   private volatile boolean isClosed;
 
   Watch(Client client, String subject, Fields query) {
-    this(client, subject, query, client.read(subject, "events", query).text("cursor"));
+    this(client, subject, query, null);
+    Reply reply = client.call((core, done) -> core.read("events", query, done));
+    if (reply.is("unavailable") && hasReachedAgent()) {
+      reply = awaitEndOfOutage();
+    }
+    if (reply != null) {
+      cursor = Client.check(subject, reply).body().text("cursor");
+    }
   }
 
   Watch(Client client, String subject, Fields query, String cursor) {
@@ -33,6 +43,25 @@ public final class Watch implements AutoCloseable {
     this.subject = subject;
     this.query = query;
     this.cursor = cursor;
+  }
+
+  private boolean hasReachedAgent() {
+    return client.loop.call(
+        (core, done) -> done.accept(core.hasReachedAgent() ? Reply.OK : CLOSED)).join().isOk();
+  }
+
+  /** Returns null at an interrupt, and when a leadership is in danger and its work must return. */
+  private Reply awaitEndOfOutage() {
+    try {
+      Reply reply = client.loop.callUntilDanger(this::ask).await(Time.NEVER);
+      if (!reply.is("unavailable")) {
+        return reply;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    client.loop.post(core -> withdraw.run());
+    return null;
   }
 
   /**
@@ -58,7 +87,7 @@ public final class Watch implements AutoCloseable {
     long end = Clock.SYSTEM.now() + Arguments.wait(wait);
     while (events.isEmpty()) {
       if (poll == null) {
-        poll = startPoll();
+        poll = client.loop.call(this::ask);
       }
       Reply reply = poll.await(end - Clock.SYSTEM.now());
       if (reply == null) {
@@ -69,24 +98,23 @@ public final class Watch implements AutoCloseable {
     return Optional.of(events.remove());
   }
 
-  private Result<Reply> startPoll() {
-    Fields request = Fields.of("cursor", cursor).with(query);
-    return client.loop.call((core, done) -> {
-      if (isClosed) {
-        done.accept(CLOSED);
-      } else {
-        withdraw = core.watch(request, done);
-      }
-    });
+  private void ask(Core core, Consumer<Reply> done) {
+    if (isClosed) {
+      done.accept(CLOSED);
+    } else if (cursor == null) {
+      withdraw = core.readEndlessly("events", query, done);
+    } else {
+      withdraw = core.watch(Fields.of("cursor", cursor).with(query), done);
+    }
   }
 
   private void take(Reply reply) {
     poll = null;
     Fields page = Client.check(subject, reply).body();
-    cursor = page.text("cursor");
-    if (page.flag("missed")) {
+    if (page.flag("missed") || cursor == null) {
       events.add(new Event("missed", subject, 0, "", ""));
     }
+    cursor = page.text("cursor");
     page.objects("events").forEach(event -> events.add(Event.of(event)));
   }
 
