@@ -147,13 +147,15 @@ func (c *Coordinator) acquire(ctx context.Context, a *holder.Acquisition) (*Held
 	var lock *HeldLock
 	replies := newReplies()
 	a.OnDone = func(reply *wire.Reply) {
+		delete(c.acquiring, a)
 		if reply.IsOK() {
 			lock = newHeldLock(c, a.Lease)
 		}
 		replies.put(reply)
 	}
 	a.OnLoss = func() { lock.onLoss() }
-	c.driver.post(func() { c.driver.holder.Acquire(a) })
+	within, _ := ctx.Value((*scopeKey)(c)).(*HeldLock)
+	c.driver.post(func() { c.beginAcquire(a, within) })
 	if _, err := c.driver.await(ctx, replies, a.Abandon); err != nil {
 		return nil, err
 	}

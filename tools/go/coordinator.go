@@ -62,6 +62,8 @@ type Coordinator struct {
 	byKey     map[string]*HeldLock // those that Lock took
 	releasing map[*HeldLock]bool   // until their release or detachment is answered
 	leading   map[*HeldLock]bool   // those of Lead, until it has resigned
+	// The open acquires, each with the lock from whose context its own derives, or nil.
+	acquiring map[*holder.Acquisition]*HeldLock
 
 	// Closed under the driver's mutex.
 	shuttingDown chan struct{} // at the first Drain or Close
@@ -88,6 +90,7 @@ func NewCoordinator(agent string, others []string, config *Config) *Coordinator 
 func newCoordinator(config *Config) *Coordinator {
 	c := &Coordinator{held: map[Token]*HeldLock{}, byKey: map[string]*HeldLock{}}
 	c.releasing, c.leading = map[*HeldLock]bool{}, map[*HeldLock]bool{}
+	c.acquiring = map[*holder.Acquisition]*HeldLock{}
 	c.shuttingDown, c.drainEnded = make(chan struct{}), make(chan struct{})
 	if config != nil {
 		c.config = *config

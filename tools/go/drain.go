@@ -33,6 +33,7 @@ func (c *Coordinator) Drain(timeout time.Duration) error {
 	d.do(func() {
 		closeOnce(c.shuttingDown)
 		if !d.holder.IsDraining {
+			c.refuseOpenAcquires()
 			d.holder.Drain()
 			d.afterTurn = c.checkDrained
 		}
@@ -90,7 +91,7 @@ func (c *Coordinator) awaitDrain(timeout <-chan time.Time) {
 // checkDrained ends the drain if nothing is held. Like the functions below, it
 // needs the driver's mutex.
 func (c *Coordinator) checkDrained() {
-	if len(c.releasing) > 0 || len(c.leading) > 0 {
+	if len(c.releasing) > 0 || len(c.leading) > 0 || len(c.acquiring) > 0 {
 		return
 	}
 	for _, lock := range c.held {

@@ -6,6 +6,8 @@ import (
 	"time"
 )
 
+const electionPrefix = "election/"
+
 // Leader describes the winner of an election.
 type Leader struct {
 	Token Token
@@ -21,7 +23,7 @@ type Election struct {
 }
 
 // Election returns the election name, for a candidate or an observer.
-func (c *Coordinator) Election(name string) *Election { return &Election{c, "election/" + name} }
+func (c *Coordinator) Election(name string) *Election { return &Election{c, electionPrefix + name} }
 
 // Campaign waits until this candidate leads. It resigns by releasing the result.
 // An empty label stands for Config.Owner.

@@ -128,6 +128,13 @@ func (c lockContext) Err() error {
 	return c.Context.Err()
 }
 
+func (c lockContext) Value(key any) any {
+	if key == (*scopeKey)(c.lock.coordinator) {
+		return c.lock
+	}
+	return c.Context.Value(key)
+}
+
 // Err returns nil until the lock's context ends. Then it returns an error that
 // matches ErrNotHeld and, if the cause is known, ErrReleased, ErrExpired or
 // ErrRevoked.

@@ -57,6 +57,10 @@ func (t *term) Err() error {
 	return t.Context.Err()
 }
 
+func (t *term) Value(key any) any {
+	return lockContext{t.Context, t.lock}.Value(key)
+}
+
 // check ends the context if the work must stop.
 func (t *term) check() termStatus {
 	status := t.observe()
