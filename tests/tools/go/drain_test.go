@@ -208,14 +208,16 @@ func TestADrainReleasesTheGrantsThatRaceWithIt(t *testing.T) {
 
 // After a long wait, a grant needs a renewal before the application gets it.
 func TestADrainOrACloseReleasesAGrantThatIsNotConfirmed(t *testing.T) {
-	for _, end := range []func(*holder.Holder){(*holder.Holder).Drain, (*holder.Holder).Close} {
+	// A drain abandons the acquisitions that it refuses.
+	for _, want := range []string{"unavailable", "closed"} {
 		h := holder.New(holder.Config{Agents: []string{"agent"}, Timeout: time.Minute, Secret: strings.Repeat("s", 32)})
 		outcome := ""
-		h.Acquire(&holder.Acquisition{
+		a := &holder.Acquisition{
 			Claim: wire.Claim{Name: wire.NameOf("job", 0)}, Wait: holder.Never,
 			Terms:  holder.Terms{TTL: time.Second, Renews: true, OutlastsClose: true},
 			OnDone: func(reply *wire.Reply) { outcome = reply.Outcome },
-		})
+		}
+		h.Acquire(a)
 		h.Flush()
 		link := h.Chooser.Links[0]
 		answer := func(route, body string, delay time.Duration) {
@@ -230,8 +232,12 @@ func TestADrainOrACloseReleasesAGrantThatIsNotConfirmed(t *testing.T) {
 		h.Chooser.OnConnected(link, holder.Peer{Addresses: 1})
 		answer("hello", `{"ready": true, "id": "1", "cluster": "1"}`, 0)
 		answer("acquire", `{"token": "7", "valid_ms": 1000, "portable": true}`, 500*time.Millisecond)
-		end(h)
-		expect(t, outcome, "closed")
+		if want == "closed" {
+			h.Close()
+		} else {
+			a.Abandon()
+		}
+		expect(t, outcome, want)
 		answer("release", `{}`, 0)
 	}
 }

@@ -103,5 +103,9 @@ class Reply(NamedTuple):
 
 OK = Reply(200, {"outcome": "ok"})
 CLOSED = Reply.failure("closed", "this client is closed")
-DRAINING = Reply.failure("closed", "this client is draining, or was closed by drain()")
+DRAINING = Reply.failure(
+    "closed",
+    "this client is draining, or was closed by drain(); a drain grants further locks only to a "
+    "holder, within the block of a held lock or with that lock in `holding`",
+)
 CANCELLED = Reply.failure("cancelled", "cancelled by the caller")

@@ -31,10 +31,9 @@ type Call struct {
 	// Prepare completes the next copy. False: it cannot be sent yet, and each flush asks again. May be nil.
 	Prepare func(*Link, *wire.Body) bool
 
-	isCleanUp  bool     // it goes on although no agent trusts the client, or that is closed
-	isAdopting bool     // it is the first step of an adoption
-	decisive   []string // answers that hold whatever became of earlier copies
-	onRefusal  Handler  // before a retry; it may finish the call
+	isCleanUp bool     // it goes on although no agent trusts the client, or that is closed
+	decisive  []string // answers that hold whatever became of earlier copies
+	onRefusal Handler  // before a retry; it may finish the call
 
 	number          int64 // zero unless it is open
 	previous, next  *Call // in Calls.open

@@ -156,7 +156,6 @@ func (r *redemption) move(answerBy time.Duration, onDone Handler, again func()) 
 		}
 		onDone(reply)
 	})
-	call.isAdopting = true
 	call.Prepare = func(*Link, *wire.Body) bool { return r.holder.restoring[r.lease.Name.Token] == 0 }
 	return call
 }

@@ -24,6 +24,8 @@ export class Leases {
   readonly byToken = new Map<string, Lease>();
   /** Those that the next flush renews, unless their shared lease does. */
   readonly due = new Set<Lease>();
+  /** Those whose release waits for the end of their minimum hold. */
+  readonly postponed = new Set<Lease>();
   /** Called once for each lock that ends, or is about to, while the application has it. */
   onLoss?: (lease: Lease, reason: string) => void;
   private mayListen = true;
@@ -74,8 +76,12 @@ export class Leases {
       });
     }
     chooser.cluster.pinned.delete(lease.token);
-    const timer: Timer = { fire: () => channel.giveBack(lease, lease.terms.ttlMs, { lost }) };
-    timers.set(timer, lease.heldUntil);
+    const fire = (): void => {
+      this.postponed.delete(lease);
+      channel.giveBack(lease, lease.terms.ttlMs, { lost });
+    };
+    this.postponed.add(lease);
+    timers.set({ fire }, lease.heldUntil);
     done(OK);
   }
 

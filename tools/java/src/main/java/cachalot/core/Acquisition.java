@@ -78,6 +78,10 @@ public final class Acquisition {
     abort(Reply.refusal("cancelled", "the acquire was given up"));
   }
 
+  boolean outlastsDrain() {
+    return !core.isClosed && holder.outlastsDrain();
+  }
+
   void abort(Reply cause) {
     if (lease != null) {
       boolean isDelivered = !lease.isUnconfirmed();

@@ -33,6 +33,8 @@ public final class Core {
   private final String secret;
   /** The answer to new acquires and waits after a drain or a close, or null. */
   private Reply refusal;
+  /** A drain awaits the minimum holds that end by then. Null: it awaits none. */
+  private Long drainEnd;
 
   public Core(Host host, int agents, long timeout) {
     this.host = host;
@@ -81,7 +83,7 @@ public final class Core {
   public Acquisition acquire(Terms terms, long wait, List<Lease> holding, Holder holder) {
     Acquisition acquisition = new Acquisition(this, terms, wait, holding, holder);
     acquisition.start();
-    if (refusal != null) {
+    if (refusal != null && !acquisition.outlastsDrain()) {
       acquisition.abort(refusal);
     }
     return acquisition;
@@ -127,17 +129,24 @@ public final class Core {
     }
   }
 
-  /** Ends all waits and refuses new ones. Holders are not notified, and keep their locks. */
+  /** Ends and refuses all waits but a holder's acquires. Holders are not notified. */
   public void drain() {
     endWaits(Reply.DRAINING);
+  }
+
+  /** The earliest end counts, because that drain closes the client. */
+  public void awaitHoldsUntil(long end) {
+    drainEnd = drainEnd == null ? end : Math.min(drainEnd, end);
   }
 
   private void endWaits(Reply cause) {
     refusal = refusal == null ? cause : refusal;
     adoptions.values().stream().flatMap(Set::stream).toList()
         .forEach(adoption -> adoption.abort(cause));
-    List.copyOf(acquisitions).forEach(acquisition -> acquisition.abort(cause));
-    List.copyOf(calls).stream().filter(Call::isWait).forEach(call -> call.fail(cause));
+    List.copyOf(acquisitions).stream().filter(acquisition -> !acquisition.outlastsDrain())
+        .forEach(acquisition -> acquisition.abort(cause));
+    List.copyOf(calls).stream().filter(call -> call.isWait() && !(call instanceof AcquireCall))
+        .forEach(call -> call.fail(cause));
   }
 
   /** Ends all waits and tells all holders to stop. Their locks are renewed until then (1.3). */
@@ -166,6 +175,7 @@ public final class Core {
   public void succeed(Core discarded) {
     isClosed = discarded.isClosed;
     refusal = discarded.refusal;
+    drainEnd = discarded.drainEnd;
     membership.inherit(discarded.membership);
     for (Call call : discarded.calls) {
       call.cleanUpIn(this);
@@ -194,8 +204,13 @@ public final class Core {
 
   /** Whether a drain or a close has begun, no lock is in use, and every release is answered. */
   public boolean isDrained() {
-    return refusal != null && leases.values().stream().noneMatch(Core::hasHolder)
+    return refusal != null && acquisitions.isEmpty()
+        && leases.values().stream().noneMatch(this::delaysDrain)
         && calls.stream().noneMatch(call -> call.lane == Lane.HOLDERS);
+  }
+
+  private boolean delaysDrain(Lease lease) {
+    return hasHolder(lease) || drainEnd != null && lease.postponesReleaseWithin(drainEnd);
   }
 
   /** The sorted keys of the locks that the application has not released. */

@@ -8,4 +8,9 @@ public interface Holder {
 
   /** After the grant, possibly several times: the application must stop using the lock. */
   void stop(Reply cause);
+
+  /** Whether a drain serves the acquire. */
+  default boolean outlastsDrain() {
+    return false;
+  }
 }

@@ -110,6 +110,10 @@ public class Lease {
     return isHeld() || state == State.STOPPING;
   }
 
+  final boolean postponesReleaseWithin(long end) {
+    return state == State.POSTPONED && holdEnd <= end;
+  }
+
   final boolean mayBeHeld() {
     return awaitsItsMember || core.now < (isUnconfirmed() ? firstLeaseEnd : promise().deadline());
   }

@@ -8,7 +8,8 @@ public record Reply(int status, Fields body, Link link, long sentAt, Throwable c
   static final Reply BROKEN = failure("unavailable", "the connection has ended", true);
   public static final Reply CLOSED = refusal("closed", "the client is closed");
   public static final Reply DRAINING =
-      refusal("closed", "the client is draining, and starts no new acquire or wait");
+      refusal("closed", "the client is draining, and starts no new wait; it grants further locks "
+          + "only to a holder, which can name its lock in LockOptions.holding");
   public static final Reply EXPIRED = refusal("not-held", "the lock was not renewed in time");
   public static final Reply HELD_TOO_LONG =
       refusal("not-held", "the lock has reached its maximum hold");
