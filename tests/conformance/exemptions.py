@@ -38,6 +38,7 @@ EXEMPTIONS = [Exemption(*each) for each in [
     ("work", {GO}, MANUAL, "In Go, only `Lead` starts such work."),
     ("adopted-work", {NODE}, MANUAL, "In Node.js, an adopted lock is always a plain handle."),
     ("server-name", {CPP, COMMANDS}, CONTRACT, "The C++ client and the commands send none"),
+    ("drain", {COMMANDS}, CONTRACT, "(The commands have none.)"),
     ("shared-lease", {COMMANDS}, CONTRACT, "A client need not use this"),
 
     # Exceptions that the contract names.

@@ -23,6 +23,9 @@ func (e *DrainError) Error() string {
 // It ends each Lead. Waits and new acquires fail with ErrClosed. Held locks
 // stay renewed and usable. After the last release, Drain closes the coordinator.
 //
+// A holder still gets further locks. Its acquire has a context that derives from
+// the Context of a held lock, or names that lock in Options.Holding.
+//
 // At the timeout it closes the coordinator too, which ends the contexts of the
 // remaining locks, and returns a *DrainError. Neither Drain nor a later Close
 // releases these locks: each stays held until its Release, the end of its

@@ -113,6 +113,9 @@ class Adapter:
     def close(self, id):
         self.client.close()
 
+    def drain(self, id, timeout_ms):
+        return {"keys": self.client.drain(timeout_ms / 1000)}
+
     def write(self, id, lock, value, stays=True):
         self.objects[lock].set_value(value, stays=stays)
 

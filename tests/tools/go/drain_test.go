@@ -79,6 +79,52 @@ func TestADrainEndsWaitsAndRefusesAcquires(t *testing.T) {
 	expectDraining(t, d.Lock("late", time.Minute))
 }
 
+// uncancelled has the values of a context, as context.WithoutCancel does since Go 1.21.
+type uncancelled struct{ context.Context }
+
+func (uncancelled) Done() <-chan struct{} { return nil }
+func (uncancelled) Err() error            { return nil }
+
+func TestTheContextOfAHeldLockTakesFurtherLocksInADrain(t *testing.T) {
+	d, other := newDouble(t), cachalot.NewTestCluster(nil)
+	defer other.Close()
+	lock, blocker := acquire(t, d.Coordinator, "job", time.Hour, nil), acquire(t, d.Coordinator, "further", time.Hour, nil)
+	foreign := acquire(t, other.Coordinator, "job", time.Hour, nil)
+	ticket, err := acquire(t, d.Coordinator, "passed", time.Hour, nil).Detach(time.Hour)
+	must(t, err)
+	ctx, cancel := context.WithTimeout(uncancelled{lock.Context()}, patience)
+	defer cancel()
+	waiter := acquireLater(ctx, d.Coordinator, "further", time.Hour)
+	d.awaitWaiters(t, "further", 1)
+	drained := drain(t, d.Coordinator)
+	must(t, granted(t, acquireLater(ctx, d.Coordinator, "free", time.Hour)).Release())
+	_, err = d.Election("boss").Campaign(ctx, "", time.Minute)
+	expectDraining(t, err)
+	_, err = d.Adopt(ctx, ticket, time.Minute)
+	expectDraining(t, err)
+	_, err = d.Acquire(foreign.Context(), "free", time.Hour, nil)
+	expectDraining(t, err)
+	must(t, foreign.Release())
+	must(t, lock.Release())
+	_, err = d.Acquire(ctx, "free", time.Hour, nil)
+	expectDraining(t, err)
+	must(t, blocker.Release())
+	further := granted(t, waiter)
+	must(t, further.Err())
+	must(t, further.Release())
+	must(t, receive(t, drained))
+}
+
+func TestTheWorkOfALeaderTakesFurtherLocksInADrain(t *testing.T) {
+	d := newDouble(t)
+	c := lead(t, d.Coordinator, time.Minute)
+	term := receive(t, c.terms)
+	drained := drain(t, d.Coordinator)
+	must(t, granted(t, acquireLater(uncancelled{term.ctx}, d.Coordinator, "free", time.Hour)).Release())
+	must(t, c.end(t, nil))
+	must(t, receive(t, drained))
+}
+
 func TestADrainKeepsLocksUsableAndClosesAfterTheLastRelease(t *testing.T) {
 	d := newDouble(t)
 	lock, passed := acquire(t, d.Coordinator, "job", time.Minute, nil), acquire(t, d.Coordinator, "passed", time.Hour, nil)

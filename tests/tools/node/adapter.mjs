@@ -46,6 +46,7 @@ const operations = {
   adopt: ({ id, ticket, ttl_ms }) =>
     enter(id, (signal) => client.adopt(ticket, { ttlMs: ttl_ms, signal })),
   close: () => client.close(),
+  drain: async ({ timeout_ms }) => ({ keys: await client.drain(timeout_ms) }),
   suspend: ({ duration_ms }) => suspend(duration_ms),
   lose: ({ key }) => client.lose(key),
   cancel: ({ lock }) => holds.get(lock).cancel.abort(),

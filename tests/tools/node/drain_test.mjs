@@ -26,6 +26,43 @@ check("drain ends waits, and refuses new ones", async ({ a, b }) => {
   assert.deepEqual(await drained, []);
 });
 
+check("a callback takes further locks, but begins no other work", async ({ a, b }) => {
+  const ticket = await (await b.acquire("further/ticket")).detach();
+  const blocker = await b.acquire("further/awaited");
+  const [begun, ended] = [gate(), gate()];
+  const outsider = begun.then(() => a.acquire("further/free"));
+  let drained, waiter, late;
+  await a.withLock("further/first", {}, async () => {
+    waiter = a.acquire(blocker.key);
+    late = ended.then(() => a.acquire("further/free"));
+    drained = a.drain(LONG_MS);
+    begun.open();
+    await assert.rejects(outsider, { code: "closed", message: /holding/ });
+    await b.withLock("further/foreign", {}, () => a.withLock("further/free", {}, () => {}));
+    await assert.rejects(a.campaign("free", {}, never), DRAINING);
+    await assert.rejects(a.adopt(ticket), DRAINING);
+  });
+  ended.open();
+  await assert.rejects(late, DRAINING);
+  await b.withLock("further/foreign", {}, () => assert.rejects(a.acquire("free"), DRAINING));
+  await blocker.release();
+  await (await waiter).release();
+  assert.deepEqual(await drained, []);
+});
+
+check("the work of a leader takes further locks until it has lost its own", async () => {
+  const cluster = new Cluster();
+  let drained, isFinished;
+  await cluster.lead("name", { onOverrun: never }, async () => {
+    drained = cluster.drain(LONG_MS);
+    await cluster.withLock("further", {}, () => {});
+    cluster.lose("election/name");
+    await assert.rejects(cluster.acquire("further"), DRAINING);
+    isFinished = true;
+  });
+  assert.deepEqual([await drained, isFinished], [[], true]);
+});
+
 check("a grant that races with the drain is released", async ({ a, b }) => {
   const { acquire } = Session.prototype;
   for (const [client, take] of [[a, "withLock"], [b, "acquire"]]) {

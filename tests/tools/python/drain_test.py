@@ -1,5 +1,8 @@
 """Client.drain(), and the error of a closed client."""
 
+import asyncio
+import contextlib
+import contextvars
 import signal
 import threading
 import unittest
@@ -30,7 +33,9 @@ class DrainTest(AgentTest):
 
     def test_it_ends_waits_and_refuses_new_ones(self):
         ticket = self.other.lock("detached").detach()
-        with self.other.lock(self.key), self.cluster.lock("kept"):
+        with self.other.lock(self.key), contextlib.ExitStack() as stack:
+            # Outside its block, this thread is no holder.
+            stack.callback(self.cluster.lock("kept").release)
             events, leaders = self.cluster.watch("idle"), self.cluster.election("idle").observe()
             next(leaders)
             waits = [in_background(next, each) for each in (events, leaders)]
@@ -47,6 +52,68 @@ class DrainTest(AgentTest):
         self.assertEqual(draining.result(PATIENCE_S), [])
         self.assert_refused(self.cluster.get, self.key)
         self.other.adopt(ticket).release()
+
+    def test_a_block_takes_further_locks_but_begins_no_other_work(self):
+        ticket, blocker = self.other.lock("passed").detach(), self.other.lock("further")
+        with self.cluster.lock(self.key):
+            waiter = in_background(contextvars.copy_context().run, self.cluster.lock, "further")
+            await_waiters(self.other, "further", 1)
+            draining = self.begin_drain()
+            self.cluster.lock("free").release()
+            self.assert_refused(self.cluster.election("free").campaign)
+            self.assert_refused(self.cluster.adopt, ticket)
+            with self.assertRaisesRegex(cachalot.Closed, "holding"):
+                contextvars.Context().run(self.cluster.lock, "free")
+        self.assert_refused(self.cluster.lock, "free")
+        blocker.release()
+        with waiter.result(PATIENCE_S):
+            self.assertFalse(draining.done())
+        self.assertEqual(draining.result(PATIENCE_S), [])
+        self.other.adopt(ticket).release()
+
+    def test_neither_a_lost_lock_nor_that_of_another_client_makes_a_holder(self):
+        kept = self.cluster.lock("kept")
+        with self.assertLogs("cachalot"), self.assertRaises(cachalot.LockLost):
+            with self.other.lock("foreign") as foreign, self.cluster.lock(self.key) as lost:
+                draining = self.begin_drain()
+                self.other.revoke(self.key, "enough")
+                self.assertTrue(lost.lost.wait(PATIENCE_S))
+                self.assert_refused(lambda: self.cluster.lock("free", holding=[lost, foreign]))
+        kept.release()
+        self.assertEqual(draining.result(PATIENCE_S), [])
+
+    def test_only_the_task_in_a_block_and_its_children_are_holders(self):
+        async def take():
+            async with self.cluster.lock_async("free"):
+                pass
+
+        async def take_later(event):
+            await event.wait()
+            await take()
+
+        async def main():
+            has_begun = asyncio.Event()
+            other_task = asyncio.create_task(take_later(has_begun))
+            async with self.cluster.lock_async(self.key):
+                draining = self.begin_drain()
+                has_begun.set()
+                with self.assertRaises(cachalot.Closed):
+                    await other_task
+                await take()
+                await asyncio.gather(take())
+            return draining
+
+        self.assertEqual(asyncio.run(main()).result(PATIENCE_S), [])
+
+    def test_the_work_of_a_leader_takes_further_locks(self):
+        def work(held, stop):
+            drains.append(self.begin_drain())
+            locks.append(self.cluster.lock("further"))
+
+        drains, locks = [], []
+        self.cluster.election(self.key).lead(work)
+        locks[0].release()
+        self.assertEqual(drains[0].result(PATIENCE_S), [])
 
     def test_a_grant_that_its_caller_has_not_got_is_released(self):
         blocker = self.other.lock(self.key)

@@ -16,6 +16,7 @@ import {
   list, type LockEvent, type LockState, type LockSummary, type PrefixEvent, snapshot, watch,
   watchPrefix,
 } from "./queries.js";
+import { Origin } from "./scope.js";
 import { Session } from "./session.js";
 import { readTicket } from "./ticket.js";
 import { agentsOf } from "./transport/settings.js";
@@ -131,7 +132,8 @@ export class Client {
 
   /**
    * Refuses new acquires, ends waits and `lead`, and closes the client after the last release or
-   * at the timeout. Returns the keys of the locks that were still held then.
+   * at the timeout. Returns the keys of the locks that were still held then. A holder still gets
+   * further locks: within `withLock` or `lead`, or with its lock in `holding`.
    */
   async drain(timeoutMs: number): Promise<string[]> {
     checkTimeout(timeoutMs, "timeoutMs");
@@ -156,7 +158,9 @@ export class Client {
     const delay = delayMs ? duration(delayMs) : undefined;
     const claim = { key, owner, also, mode, permits, takes, holding, delay };
     const wish = { claim, waitMs, terms: termsOf(options) };
-    return new Hold(this.#session, await this.#session.acquire(wish, options.signal), claim);
+    const origin = new Origin(claim);
+    const lease = await this.#session.acquire(wish, options.signal, origin);
+    return new Hold(this.#session, lease, claim, origin);
   }
 }
 

@@ -2,6 +2,7 @@ import { serializable } from "./json.js";
 import type { Lock } from "./lock.js";
 import { checkKey, text } from "./options.js";
 import type { LockEvent, LockState } from "./queries.js";
+import { ELECTION_PREFIX } from "./scope.js";
 
 export interface Leader { token: bigint; label: string; value: string }
 
@@ -12,7 +13,7 @@ export interface Leadership extends Pick<Lock, "token" | "signal" | "remainingMs
 
 export function electionKey(name: string): string {
   checkKey(name, "name");
-  return `election/${name}`;
+  return ELECTION_PREFIX + name;
 }
 
 export function leadershipOf(lock: Lock, signal = lock.signal): Leadership {

@@ -5,6 +5,7 @@ import { CachalotError, type ErrorCode } from "./errors.js";
 import { Hold, isGenerator } from "./lock.js";
 import { warn } from "./log.js";
 import { type LeadOptions, termsOf } from "./options.js";
+import { within } from "./scope.js";
 import type { Session } from "./session.js";
 import { onAbort } from "./signals.js";
 import { Term } from "./term.js";
@@ -54,7 +55,8 @@ class Candidate {
       this.session.scope(lease);
       let next: Next;
       try {
-        next = await this.serve(hold, new Term(this.session, lease, this.shutdown, reaction));
+        const term = new Term(this.session, lease, this.shutdown, reaction);
+        next = await within(lease, () => this.serve(hold, term));
       } finally {
         await this.session.release(lease);
       }

@@ -3,6 +3,7 @@ import type { Lease } from "./core/lease.js";
 import { LockLostError } from "./errors.js";
 import { serializable } from "./json.js";
 import { checkOptions, DETACH, text, type TicketOptions, VALUE } from "./options.js";
+import { type Origin, within } from "./scope.js";
 import type { Session } from "./session.js";
 import { LiveSignal } from "./signals.js";
 import { writeTicket } from "./ticket.js";
@@ -40,6 +41,7 @@ export class Hold {
 
   constructor(
     private readonly session: Session, private readonly lease: Lease, private readonly claim: Claim,
+    private readonly origin?: Origin,
   ) {
     // Deferred, so that the application's listeners never run inside the core.
     lease.onChange = () => void Promise.resolve().then(() => this.live?.update());
@@ -47,11 +49,11 @@ export class Hold {
 
   /** Runs the callback, and releases the lease when the callback has settled. */
   async run<T>(callback: (lock: Lock) => T | Promise<T>): Promise<T> {
-    if (this.session.isDraining) return this.session.refuse(this.lease);
+    if (this.session.refuses(this.origin)) return this.session.refuse(this.lease);
     try {
       this.checkHeld();
       this.session.scope(this.lease);
-      const result = await callback(this.lock());
+      const result = await within(this.lease, () => callback(this.lock()));
       if (isGenerator(result)) {
         throw new TypeError("the callback returned a generator, whose body would run without the "
           + "lock; call acquire() inside the generator");
@@ -68,7 +70,7 @@ export class Hold {
   }
 
   async handle(): Promise<LockHandle> {
-    if (this.session.isDraining) return this.session.refuse(this.lease);
+    if (this.session.refuses(this.origin)) return this.session.refuse(this.lease);
     const release = async (): Promise<void> => {
       const loss = this.released ? undefined : this.loss();
       await this.release();

@@ -9,13 +9,15 @@ import {
 import { CachalotError, type Effect, escapeControls } from "./errors.js";
 import { nameLocks, warn } from "./log.js";
 import type { ConnectOptions } from "./options.js";
+import type { Origin } from "./scope.js";
 import { onAbort } from "./signals.js";
 import type { Agent } from "./transport/agent.js";
 import { Driver } from "./transport/driver.js";
 import { Outage } from "./transport/outage.js";
 
 const CANCELLED = failure("cancelled", "the call was cancelled");
-const DRAINING = failure("closed", "the client is draining, so it begins no acquire or watch");
+const DRAINING = failure("closed", "the client is draining, so it begins no watch, and grants "
+  + "further locks only to a holder: within withLock or lead, or with a held lock in `holding`");
 
 const logLoss = ({ key }: Lease, reason: string): void => warn(`lost the lock "${key}": ${reason}`);
 
@@ -23,7 +25,6 @@ interface Release { key: string; resolve: () => void; isReported?: boolean }
 
 /** Presents the core's operations as promises that a signal can cancel. */
 export class Session {
-  isDraining = false;
   /** The calls of `lead` that have not returned. */
   readonly candidates = new Set<Promise<void>>();
   private readonly ender = new AbortController();
@@ -34,7 +35,7 @@ export class Session {
   /** Each ends a promise of the application if the driver fails. */
   private readonly awaited = new Set<() => void>();
   /** The open acquires, adoptions and watches, by their entry in `awaited`. */
-  private readonly waits = new Map<() => void, GiveUp | void>();
+  private readonly waits = new Map<() => void, { giveUp: GiveUp | void; origin?: Origin }>();
   /** The application's releases that the core still tries, or that failed during a drain. */
   private readonly releases = new Map<Call, Release>();
   /** The leaderships that are in danger, until a renewal, an overrun or the end of the work. */
@@ -42,6 +43,7 @@ export class Session {
   /** Each ends the wait for a call that takes no signal. */
   private readonly interrupts = new Set<() => void>();
   private closing?: Promise<void>;
+  private isDraining = false;
   private isWaitLogged = false;
 
   constructor(agents: Agent[], { timeoutMs = 10_000, onOutage = warn }: ConnectOptions) {
@@ -54,8 +56,8 @@ export class Session {
     this.driver = new Driver(this.core, agents, new Outage(timeoutMs, report), () => this.fail());
   }
 
-  acquire(wish: Wish, signal?: AbortSignal): Promise<Lease> {
-    return this.call((done) => this.core.acquire(wish, done), signal, true);
+  acquire(wish: Wish, signal?: AbortSignal, origin?: Origin): Promise<Lease> {
+    return this.call((done) => this.core.acquire(wish, done), signal, true, origin);
   }
 
   adopt(former: Held, claim: Claim, terms: Terms, signal?: AbortSignal): Promise<Lease> {
@@ -188,7 +190,7 @@ export class Session {
     return () => this.driver.observers.delete(observer);
   }
 
-  /** No lock is held, and no release, detachment or write awaits its answer. */
+  /** No lock is held, and no acquire, release, detachment or write awaits its answer. */
   get isSettled(): boolean {
     const { calls, leases } = this.core;
     if (this.driver.failure || this.driver.isStopped) return true;
@@ -196,11 +198,21 @@ export class Session {
       && calls.open.values().every(({ request }) => request.effect === "none");
   }
 
-  /** Ends all waits and each `lead`, and refuses new ones. Locks are not affected. */
+  /** Ends each `lead`, and ends and refuses all waits but those of holders. */
   beginDrain(): void {
     this.isDraining = true;
     this.ender.abort(errorOf(DRAINING));
-    for (const giveUp of this.waits.values()) this.driver.run(() => giveUp?.(DRAINING));
+    for (const { giveUp, origin } of this.waits.values()) {
+      if (this.refuses(origin)) this.driver.run(() => giveUp?.(DRAINING));
+    }
+  }
+
+  /** Whether a drain refuses a wait. Only an acquire has an origin. */
+  refuses(origin?: Origin): boolean {
+    return this.isDraining && !origin?.isHolder((token) => {
+      const lease = this.core.leases.byToken.get(token);
+      return lease && this.stopReason(lease) === undefined ? lease : undefined;
+    });
   }
 
   /** Releases a grant that a drain has overtaken on its way to the application. */
@@ -247,12 +259,13 @@ export class Session {
 
   private call<T>(
     start: (done: Done<Lease | Report>) => GiveUp | void, signal?: AbortSignal, isWait = false,
+    origin?: Origin,
   ): Promise<T> {
     const { driver } = this;
     return new Promise((resolve, reject) => {
       if (signal?.aborted) throw errorOf(CANCELLED);
       if (driver.failure) throw this.failureError();
-      if (this.isDraining && isWait) throw errorOf(DRAINING);
+      if (isWait && this.refuses(origin)) throw errorOf(DRAINING);
       const unsubscribe = signal && onAbort(signal, () => driver.run(() => giveUp?.(CANCELLED)));
       const fail = (): void => {
         unsubscribe?.();
@@ -271,7 +284,7 @@ export class Session {
         driver.calls++;
         return start(done);
       });
-      if (isWait && this.awaited.has(fail)) this.waits.set(fail, giveUp);
+      if (isWait && this.awaited.has(fail)) this.waits.set(fail, { giveUp, origin });
     });
   }
 

@@ -114,8 +114,8 @@ class Request:
         self.mode = b"exclusive" if mode == "exclusive" else _arguments.to_bytes(mode)
         self.permits = _arguments.to_count(permits)
         self.takes = _arguments.to_count(takes)
-        locks = [holding] if isinstance(holding, cachalot.Lock) else holding
-        self.holding = [held.token for held in locks]
+        self.held_locks = [holding] if isinstance(holding, cachalot.Lock) else [*holding]
+        self.holding = [held.token for held in self.held_locks]
         self.must_progress = must_progress
         self.delay_ms = _arguments.to_ms(delay) if delay else 0
         self.cache = cache

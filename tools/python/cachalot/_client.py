@@ -247,6 +247,7 @@ class Client(Locker):
     def drain(self, timeout: Duration) -> list[str]:
         """Shuts the client down without disturbing its holders. New locks and waits raise Closed,
         and each lead() ends. Held locks stay usable, and after their release the client is closed.
+        A holder still gets further locks: within its block, or with its lock in `holding`.
 
         At the timeout it closes the client too, and returns the keys that are still held. Those
         locks are kept until their release. It does not wait for a block of the calling thread,

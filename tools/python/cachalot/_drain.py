@@ -1,4 +1,4 @@
-"""Client.drain(): refuses new locks and waits, and closes the client after the last release."""
+"""Client.drain(): refuses new work, and closes the client after the last release."""
 
 from __future__ import annotations
 
@@ -102,8 +102,8 @@ class Drain:
     def _end_waits(self) -> None:
         self._driver.holder.drain()
         for acquire in self._driver.acquires.copy():
-            if (refuse := self._driver.acquires.pop(acquire, None)) is not None:
-                refuse()
+            if not acquire.admit() and self._driver.acquires.pop(acquire, False):
+                acquire.refuse()
 
     def _held(self) -> set[Lease]:
         granted = self._driver.holder.leases.granted()
@@ -113,8 +113,11 @@ class Drain:
         self._keys = sorted({_losses.key_of(lease) for lease in leases})
 
     def _look(self, caller: Optional[int], is_last: bool) -> None:
-        driver, held = self._driver, self._held()
-        if is_last or not (held or driver.holder.awaits_releases):
+        driver = self._driver
+        further = [each.lease for each in driver.acquires.copy() if each.is_admitted]
+        # The caller's own thread may be the one that has yet to take such a grant.
+        held = self._held() if is_last else self._held().difference(further)
+        if is_last or not (held or further or driver.holder.awaits_releases):
             driver.begin_close(self._closed)
         elif held and all(driver.blocks.get(lease, 0) == caller for lease in held):
             self._waits_for_caller = True

@@ -12,7 +12,7 @@ import contextlib
 import functools
 import os
 import weakref
-from typing import Any, Callable, Iterator, Optional, Union
+from typing import Any, Callable, Iterator, Optional, Protocol, Union
 
 from cachalot import _futex, _loan, _losses, _process, _unpatched
 from cachalot._calls import Call
@@ -70,6 +70,20 @@ def _socket_pair() -> tuple[Any, Any]:
     return first, second
 
 
+class OpenAcquire(Protocol):
+    """An acquire whose caller has no lock yet, as a drain sees it."""
+
+    # admit() has returned True.
+    is_admitted: bool
+
+    @property
+    def lease(self) -> Optional[Lease]: ...
+
+    def admit(self) -> bool: ...
+
+    def refuse(self) -> None: ...
+
+
 class Driver:
     """One client in one process. It does not refer to the Client."""
 
@@ -92,9 +106,8 @@ class Driver:
         self.is_draining = False
         # The calls that were open when a drain returned. A close or the exit does not await them.
         self.given_up: set[Call] = set()
-        # The acquires whose callers have no lock yet, and how a drain refuses each. Whoever pops
-        # an entry decides whether the caller gets its lock.
-        self.acquires: dict[object, Callable[[], None]] = {}
+        # Whoever pops an entry, which is True, decides whether the caller gets its lock.
+        self.acquires: dict[OpenAcquire, bool] = {}
         # The locks under which lead() runs its work, even if they are lost.
         self.terms: RunningTerms = {}
         self.bounded_waits = BoundedWaits()

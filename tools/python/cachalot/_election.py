@@ -13,6 +13,7 @@ from cachalot._arguments import Duration, Text, to_value
 from cachalot._call import Acquisition
 from cachalot._errors import Error
 from cachalot._future import CancelEvent
+from cachalot._grant import ELECTION_PREFIX
 from cachalot._locker import Locker, takes_the_options_of
 from cachalot._results import LockState
 from cachalot._term import OnOverrun
@@ -64,7 +65,7 @@ class _Candidate:
     def __init__(self, cluster: Locker, name: str, label: str, ttl: Duration) -> None:
         if not 1 <= len(name.encode(errors="surrogateescape")) <= _NAME_BYTES_MAX:
             raise Error(f"the name of an election must have 1 to {_NAME_BYTES_MAX} bytes")
-        self.key = f"election/{name}"
+        self.key = ELECTION_PREFIX + name
         self._cluster = cluster
         # An empty owner is not replaced by the default one, so observers see the member's name.
         self._label = label or ""

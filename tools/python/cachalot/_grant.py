@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import itertools
 import threading
 import weakref
 from typing import Callable, Iterator, Optional
 
-from cachalot import _arguments, _loan, _losses, _watch
+from cachalot import _arguments, _loan, _losses, _scope, _watch
 from cachalot._acquisition import Acquisition, Begun, to_acquire
 from cachalot._call import Attempt, Grant, Request, check_cancel, poll_interval_ms
 from cachalot._calls import Copy
@@ -21,10 +22,11 @@ from cachalot._passing import Detachment
 from cachalot._signal import Signal
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
-from cachalot._wire import DRAINING, Json, Reply, read_bytes, text_field, to_duration
+from cachalot._wire import DRAINING, Json, Reply, read_bytes, read_text, text_field, to_duration
 
 _HEIR_BYTES_MAX = 64
 _TTL_MAX = 24 * 3600
+ELECTION_PREFIX = "election/"
 
 
 def _body_of(reply: Reply) -> Json:
@@ -89,12 +91,18 @@ def _borrow(loan: _loan.Loan) -> bool:
     return not _watch.uses_gevent() and loan.borrow()
 
 
+# The claim of an acquire, the blocks around it, and the locks in its `holding`.
+_Origin = tuple[Json, Optional[_scope.Scope], list["weakref.ref[Grant]"]]
+
+
 class _Job:
     """The part of a lock that the driver's thread keeps."""
 
-    def __init__(self, driver: Driver, watch: Optional[_watch.Watch]) -> None:
+    def __init__(self, driver: Driver, watch: Optional[_watch.Watch], origin: _Origin) -> None:
         self.driver = driver
         self.watch = watch
+        self.origin = origin
+        self.is_admitted = False
         # Created when the holder first asks for it.
         self.lost: Optional[Signal] = None
         # By the holder, who may send the release past the driver.
@@ -108,8 +116,7 @@ class _Job:
     def on_loss(self) -> None:
         if self.is_released:
             return
-        lease = None if self.acquisition is None else self.acquisition.lease
-        if lease is not None and lease.loss is not None and lease.loss != CLOSING:
+        if (lease := self.lease) is not None and lease.loss is not None and lease.loss != CLOSING:
             self.driver.losses.add(lease, lease.loss)
         if self.lost is not None:
             self.lost.is_set()
@@ -127,6 +134,24 @@ class _Job:
         if self.acquisition is not None:
             self.acquisition.withdraw()
         self.end()
+
+    @property
+    def lease(self) -> Optional[Lease]:
+        return None if (acquisition := self.acquisition) is None else acquisition.lease
+
+    def admit(self) -> bool:
+        """Whether a drain serves it, because it comes from a holder. A campaign is new work."""
+        claim, scope, named = self.origin
+        if not self.is_admitted and not read_text(claim, "key").startswith(ELECTION_PREFIX):
+            grants = (each() for each in itertools.chain(named, scope.grants() if scope else ()))
+            if any(map(self._is_held, grants)):
+                self.is_admitted = True
+        return self.is_admitted
+
+    def _is_held(self, grant: Optional[Grant]) -> bool:
+        if not isinstance(grant, ClientGrant) or grant._driver is not self.driver:
+            return False
+        return grant.remaining() > 0
 
     def refuse(self) -> None:
         self.granted.set(DRAINING)
@@ -171,6 +196,10 @@ class ClientAttempt(Attempt):
         if self._terms.hold_at_least > _TTL_MAX:
             raise Error("hold_at_least must be at most 24h")
         self._claim = _to_claim(request, driver.default_owner)
+        self._origin: _Origin = self._claim, None, []
+        if request.ticket is None:
+            named = [weakref.ref(held._handle) for held in request.held_locks]
+            self._origin = self._claim, _scope.innermost.get(), named
         self._driver = driver
         self._watch = watch
         self._owner: Optional[_Owner] = None
@@ -183,8 +212,8 @@ class ClientAttempt(Attempt):
             if (reply := driver.wait(job.granted, timeout_ms / 1000, self._request.cancel)) is None:
                 return None
             _body_of(reply)
-            lease = None if (acquisition := job.acquisition) is None else acquisition.lease
-        if driver.is_draining or driver.acquires.pop(job, None) is None:
+            lease = job.lease
+        if (driver.is_draining and not job.admit()) or not driver.acquires.pop(job, False):
             raise DRAINING.error()
         assert lease is not None
         return self._grant(lease, self._owner)
@@ -220,7 +249,8 @@ class ClientAttempt(Attempt):
         if (ticket := request.ticket) is not None:
             former = Lease(ticket.claim, terms, ticket.who, {"token": ticket.token, "portable": 1})
             claim = ticket.claim | {"holding": [ticket.token]}
-        job = _Job(self._driver, self._watch if self._watch and not _watch.uses_gevent() else None)
+        watch = self._watch if self._watch and not _watch.uses_gevent() else None
+        job = _Job(self._driver, watch, self._origin)
 
         def begin(begun: Optional[Begun] = None) -> None:
             # Unlike lock(), adopt() takes no signal.
@@ -230,8 +260,8 @@ class ClientAttempt(Attempt):
             )
 
         self._owner = _Owner(job)
-        self._driver.acquires[job] = job.refuse
-        if self._driver.is_draining:
+        self._driver.acquires[job] = True
+        if self._driver.is_draining and not job.admit():
             raise DRAINING.error()
         loan = self._driver.loan
         # These depend on the state of other locks, or would not be usable at once.
@@ -287,6 +317,7 @@ class ClientGrant(Grant):
         self._holder = self._driver.holder
         # Once `remaining` has been zero it stays zero, whatever the driver has seen meanwhile.
         self._loss: Optional[str] = None
+        self._scope: Optional[_scope.Scope] = None
 
     def remaining(self) -> float:
         if self._loss is None:
@@ -342,10 +373,13 @@ class ClientGrant(Grant):
 
     def enter_block(self, watch: Optional[_watch.Watch]) -> None:
         self._driver.blocks[self._lease] = threading.get_ident()
+        self._scope = _scope.Scope(self)
         if watch is not None:
             self._driver.watches[self._lease] = watch
 
     def leave_block(self) -> None:
+        if self._scope is not None:
+            self._scope.end()
         self._driver.blocks.pop(self._lease, None)
         self._driver.watches.pop(self._lease, None)
 

@@ -33,6 +33,7 @@ type request struct {
 	Hold                         time.Duration  `json:"hold_ms"`
 	Delay                        time.Duration  `json:"delay_ms"`
 	Duration                     time.Duration  `json:"duration_ms"`
+	Timeout                      time.Duration  `json:"timeout_ms"`
 }
 
 type adapter struct {
@@ -146,6 +147,12 @@ func (a *adapter) run(ctx context.Context, r *request, response object) (err err
 		cancel.(context.CancelFunc)()
 	case "close":
 		return a.Close()
+	case "drain":
+		timedOut := &cachalot.DrainError{Keys: []string{}}
+		if err = a.Drain(r.Timeout * time.Millisecond); errors.As(err, &timedOut) {
+			err = nil
+		}
+		response["keys"] = timedOut.Keys
 	case "suspend":
 		boottime.SimulateSuspend(r.Duration * time.Millisecond)
 	case "state":

@@ -128,6 +128,7 @@ public final class Adapter {
           ? client().adopt(request.text("ticket"), duration(request, "ttl_ms"))
           : client().adopt(request.text("ticket")), response);
       case "close" -> client().close();
+      case "drain" -> response.with("keys", client().drain(duration(request, "timeout_ms")));
       case "lose" -> cluster.lose(key);
       case "suspend" -> Suspend.simulate(duration(request, "duration_ms"));
       default -> read(request, response);

@@ -59,7 +59,7 @@ final class DrainTest {
     other.acquire("taken");
     FencedLock mine = client.lock("mine");
     mine.lock();
-    CompletableFuture<HeldLock> async = client.acquireAsync("taken");
+    CompletableFuture<HeldLock> async = Task.start(() -> client.acquireAsync("taken")).result();
     List<Task<?>> waits = List.of(Task.start(() -> client.acquire("taken")),
         Task.start(lock("taken")), Task.start(lock("mine")).parked(),
         Task.start(() -> client.election("e").awaitChange(Optional.empty())));
@@ -77,6 +77,53 @@ final class DrainTest {
     mine.unlock();
     assertEquals(List.of(), drain.result());
     assertEquals(0, other.get("taken").waiters());
+  }
+
+  @Test
+  void theThreadOfAFencedLockTakesFurtherLocksButBeginsNoOtherWork() throws Exception {
+    String ticket = other.acquire("ticket").detach(LONG);
+    HeldLock blocker = other.acquire("taken");
+    FencedLock mine = client.lock("mine");
+    mine.lock();
+    CompletableFuture<HeldLock> further = client.acquireAsync("taken");
+    CompletableFuture<Void> hasFirst = new CompletableFuture<>();
+    Task<Void> queued = Task.start(() -> {
+      client.lock("first").lock();
+      hasFirst.complete(null);
+      client.lock("mine").lock();
+      client.lock("mine").unlock();
+      client.lock("first").unlock();
+      return null;
+    });
+    hasFirst.get();
+    queued.parked();
+    Task<List<String>> drain = startDrain();
+    client.acquire("free").release();
+    assertThrows(CachalotException.class, () -> client.adopt(ticket));
+    assertThrows(CachalotException.class, () -> client.election("e").campaign("me"));
+    mine.unlock();
+    queued.result();
+    String refusal = assertThrows(CachalotException.class, mine::lock).getMessage();
+    assertTrue(refusal.contains("holding"), refusal);
+    blocker.release();
+    assertTrue(further.get().isHeld());
+    further.get().release();
+    assertEquals(List.of(), drain.result());
+  }
+
+  @Test
+  void theWorkOfALeaderTakesFurtherLocksUntilItHasLostItsOwn() throws Exception {
+    CompletableFuture<Task<List<String>>> drain = new CompletableFuture<>();
+    client.election("e").lead((lock, stop) -> {
+      Task<List<String>> started = startDrain();
+      client.acquire("free").release();
+      cluster.lose(lock.key());
+      lock.lost().get();
+      assertThrows(CachalotException.class, () -> client.acquire("free"));
+      drain.complete(started);
+    }, LockOptions.defaults(), () -> {});
+    assertTrue(drain.isDone(), "the drain has refused the work");
+    assertEquals(List.of(), drain.get().result());
   }
 
   @Test

@@ -20,6 +20,7 @@ final class Attempt {
 
   private final Client client;
   private final HeldLock lock;
+  private final Origin origin;
   /** Starts the request, and returns what gives it up. */
   private final BiFunction<Core, Holder, Runnable> request;
   /** Only the loop's thread uses it. */
@@ -34,6 +35,7 @@ final class Attempt {
         ? List.of() : options.heldLocks().stream().map(held -> held.lease).toList();
     this.client = client;
     lock = new HeldLock(client, terms);
+    origin = Origin.of(client, key, options);
     request = (core, holder) -> core.acquire(terms, wait, holding, holder)::cancel;
   }
 
@@ -41,6 +43,7 @@ final class Attempt {
     Terms terms = ticket.terms(lease, maxHold);
     this.client = client;
     lock = new HeldLock(client, terms);
+    origin = Origin.NONE;
     request = (core, holder) -> {
       Adoption adoption = core.adopt(terms, ticket.fields(), holder);
       return () -> {
@@ -103,7 +106,7 @@ final class Attempt {
   }
 
   private void send(Core core, Consumer<Reply> done) {
-    giveUp = request.apply(core, lock.holder(done));
+    giveUp = request.apply(core, lock.holder(done, origin));
   }
 
   /** Ends the request, or releases a grant that has crossed the withdrawal. */

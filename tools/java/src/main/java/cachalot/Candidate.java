@@ -15,6 +15,16 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** One call of {@link Election#lead}. An interrupt of the calling thread stays in its flag. */
 final class Candidate<E extends Exception> {
+  /** The thread of one term's work. */
+  static final class Worker extends Thread {
+    final HeldLock lock;
+
+    Worker(HeldLock lock, Runnable work) {
+      super(work, "cachalot-leader");
+      this.lock = lock;
+    }
+  }
+
   private static final long RETRY_PAUSE = Time.SECOND;
 
   private final Client client;
@@ -105,7 +115,7 @@ final class Candidate<E extends Exception> {
   private Throwable runWork(HeldLock lock, StopToken stop) {
     Watchdog watchdog = new Watchdog(lock, stop, onOverrun);
     AtomicReference<Throwable> failure = new AtomicReference<>();
-    Thread worker = new Thread(() -> {
+    Thread worker = new Worker(lock, () -> {
       try {
         if (!stop.isRequested()) {
           work.run(lock, stop);
@@ -117,7 +127,7 @@ final class Candidate<E extends Exception> {
       if (!stop.isRequested()) {
         stop.request(StopToken.RETURNED);
       }
-    }, "cachalot-leader");
+    });
     try {
       watchdog.start();
       worker.start();

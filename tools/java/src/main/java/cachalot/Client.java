@@ -344,6 +344,9 @@ public final class Client implements AutoCloseable {
    * release, or at the timeout. A lock that is still held then is renewed until its release or the
    * exit of the process. Any thread may call this, also a shutdown hook, and more than once.
    *
+   * <p>A holder still gets further locks: in the thread of a leader's work, in a thread that holds
+   * a {@link FencedLock}, or with its lock in {@link LockOptions#holding}.
+   *
    * @param timeout the longest wait for the holders; an interrupt does not end it
    * @return the keys of the locks that were still held at the timeout, which are also logged
    */

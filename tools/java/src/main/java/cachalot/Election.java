@@ -36,12 +36,14 @@ public final class Election {
     void run(HeldLock lock, StopToken stop) throws E;
   }
 
+  static final String PREFIX = "election/";
+
   private final Client client;
   private final String key;
 
   Election(Client client, String name) {
     this.client = client;
-    key = Arguments.key("election/" + Arguments.text("the name", name, 1, 1015));
+    key = Arguments.key(PREFIX + Arguments.text("the name", name, 1, 1015));
   }
 
   /**

@@ -122,6 +122,7 @@ public final class FencedLock implements Lock {
   private <E extends Exception> boolean takeNewGrant(Acquirer<E> acquirer, Turn lost) throws E {
     Turn turn = new Turn();
     turn.outer = lost;
+    turn.origin = Origin.of(client, key, options);
     Runnable leave = () -> client.queues.leave(key, turn);
     try {
       client.queues.join(key, turn, bypassesQueue());

@@ -42,7 +42,7 @@ public final class HeldLock implements AutoCloseable {
     stopAtLoss = new StopSignal(key(), client.loop.helpers);
   }
 
-  Holder holder(Consumer<Reply> done) {
+  Holder holder(Consumer<Reply> done, Origin origin) {
     return new Holder() {
       private boolean isLossLogged;
 
@@ -55,6 +55,11 @@ public final class HeldLock implements AutoCloseable {
       @Override
       public void failed(Reply cause) {
         done.accept(cause);
+      }
+
+      @Override
+      public boolean outlastsDrain() {
+        return origin.isHolder();
       }
 
       @Override
@@ -258,6 +263,11 @@ public final class HeldLock implements AutoCloseable {
     } catch (CachalotException e) {
       Threads.write(Level.WARNING, "the release is not confirmed: " + e.getMessage(), null);
     }
+  }
+
+  /** Like {@link #isHeld}, but it reads no clock, and so runs no other code. */
+  boolean isKept() {
+    return !isReleased.get() && loss == null && stop.cause() == null;
   }
 
   boolean isLostIgnoringClose() {

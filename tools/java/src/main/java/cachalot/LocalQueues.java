@@ -12,6 +12,7 @@ final class LocalQueues {
   static final class Turn {
     /** OK when the thread may ask the cluster, or the refusal of a drain or a close. */
     final Result<Reply> begun = new Result<>();
+    Origin origin = Origin.NONE;
     HeldLock held;
     long holds;
     /** The holds for which the thread has not been told that the grant has ended. */
@@ -27,12 +28,23 @@ final class LocalQueues {
   private final Map<String, Turn> firsts = new HashMap<>();
   /** A lost grant leaves its queue, but stays here until it is unlocked or its thread ends. */
   private final Map<Thread, Map<String, Turn>> owned = new WeakHashMap<>();
-  /** What a new turn gets: OK until the client drains or closes. */
-  private Reply admission = Reply.OK;
+  /** What a new turn gets after a drain or a close, or null. */
+  private Reply refusal;
+  private boolean isClosed;
 
   /** The latest turn that the calling thread has not ended, or null. */
   synchronized Turn own(String key) {
     return owned.getOrDefault(Thread.currentThread(), Map.of()).get(key);
+  }
+
+  /** A lock that the calling thread holds, or null. */
+  synchronized HeldLock anyOwnLock() {
+    for (Turn turn : owned.getOrDefault(Thread.currentThread(), Map.of()).values()) {
+      if (turn.held != null && turn.held.isKept()) {
+        return turn.held;
+      }
+    }
+    return null;
   }
 
   /**
@@ -41,8 +53,9 @@ final class LocalQueues {
    */
   synchronized void join(String key, Turn turn, boolean bypassesQueue) {
     owned.computeIfAbsent(Thread.currentThread(), any -> new HashMap<>()).put(key, turn);
+    refuseUnlessServed(turn);
     if (bypassesQueue) {
-      turn.begun.complete(admission);
+      turn.begun.complete(Reply.OK);
       return;
     }
     Turn first = firsts.getOrDefault(key, turn);
@@ -51,8 +64,15 @@ final class LocalQueues {
     turn.previous.next = turn;
     first.previous = turn;
     firsts.put(key, first);
-    if (!admission.isOk() || first == turn) {
-      turn.begun.complete(admission);
+    if (first == turn) {
+      turn.begun.complete(Reply.OK);
+    }
+  }
+
+  /** A later OK does not replace the refusal. */
+  private void refuseUnlessServed(Turn turn) {
+    if (refusal != null && (isClosed || !turn.origin.isHolder())) {
+      turn.begun.complete(refusal);
     }
   }
 
@@ -69,7 +89,7 @@ final class LocalQueues {
     if (next == turn) {
       firsts.remove(key);
     } else if (firsts.replace(key, turn, next)) {
-      next.begun.complete(admission);
+      next.begun.complete(Reply.OK);
     }
   }
 
@@ -83,11 +103,12 @@ final class LocalQueues {
     leave(key, turn);
   }
 
-  synchronized void close(Reply refusal) {
-    admission = admission.isOk() ? refusal : admission;
+  synchronized void close(Reply cause) {
+    refusal = refusal == null ? cause : refusal;
+    isClosed |= cause == Reply.CLOSED;
     for (Turn first : firsts.values()) {
       for (Turn turn = first.next; turn != first; turn = turn.next) {
-        turn.begun.complete(admission);
+        refuseUnlessServed(turn);
       }
     }
   }
