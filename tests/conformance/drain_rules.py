@@ -1,8 +1,10 @@
 """A drain lets the holders finish, and begins no other work."""
 
+import time
+
 from tests.conformance.adapter import Adapter, Pending
 from tests.conformance.agents import World
-from tests.conformance.rules import MINUTE, expect, rule
+from tests.conformance.rules import HOUR, MINUTE, expect, rule
 
 
 def _begin_drain(world: World, client: Adapter) -> Pending:
@@ -50,3 +52,16 @@ def a_drain_refuses_all_but_holders_and_says_how_to_be_one(world: World) -> None
     client.send("release", lock=revoked["id"]).result("ok", "not-held")
     client.release(kept)
     draining.result()
+
+
+@rule("7.6", "drain", "hold")
+def a_drain_waits_out_a_minimum_hold_only_if_that_ends_in_time(world: World) -> None:
+    client, long = world.client(), f"{world.key}long"
+    client.release(client.hold(long, 2 * HOUR, hold_ms=HOUR))
+    began = time.monotonic()
+    client.release(client.hold(world.key, hold_ms=3000))
+    expect(client.ask("drain", timeout_ms=10 * MINUTE)["keys"] == [], "it names a released lock")
+    client.kill()
+    expect(not world.hub.holders(world.key), "the lock stays held for its whole lease")
+    expect(time.monotonic() - began >= 3, "it passed on during the hold")
+    expect(world.hub.holders(long), "the drain has ended a long hold")

@@ -64,6 +64,8 @@ type Coordinator struct {
 	leading   map[*HeldLock]bool   // those of Lead, until it has resigned
 	// The open acquires, each with the lock from whose context its own derives, or nil.
 	acquiring map[*holder.Acquisition]*HeldLock
+	// The earliest timeout of a Drain, at which it closes the coordinator.
+	drainDeadline time.Duration
 
 	// Closed under the driver's mutex.
 	shuttingDown chan struct{} // at the first Drain or Close

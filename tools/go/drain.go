@@ -38,8 +38,9 @@ func (c *Coordinator) Drain(timeout time.Duration) error {
 		if !d.holder.IsDraining {
 			c.refuseOpenAcquires()
 			d.holder.Drain()
-			d.afterTurn = c.checkDrained
+			d.afterTurn, c.drainDeadline = c.checkDrained, holder.Never
 		}
+		c.drainDeadline = holder.Min(c.drainDeadline, d.holder.Timers.Now+holder.Min(timeout, holder.Never))
 	})
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
@@ -58,7 +59,7 @@ func (c *Coordinator) Drain(timeout time.Duration) error {
 		return afterPanic(false).of("drain", "")
 	}
 	if err == nil {
-		// A wait that the drain has ended may have been granted, and is still being cancelled.
+		// A wait that the drain has ended is still being cancelled, or a minimum hold released.
 		d.awaitStop(holder.Min(timeout-time.Since(start), c.config.Timeout))
 	}
 	return err
@@ -91,8 +92,8 @@ func (c *Coordinator) awaitDrain(timeout <-chan time.Time) {
 	}
 }
 
-// checkDrained ends the drain if nothing is held. Like the functions below, it
-// needs the driver's mutex.
+// checkDrained ends the drain if nothing is held, and no minimum hold ends in time.
+// Like the functions below, it needs the driver's mutex.
 func (c *Coordinator) checkDrained() {
 	if len(c.releasing) > 0 || len(c.leading) > 0 || len(c.acquiring) > 0 {
 		return
@@ -102,7 +103,9 @@ func (c *Coordinator) checkDrained() {
 			return
 		}
 	}
-	closeOnce(c.drainEnded)
+	if !c.driver.holder.PostponesReleaseWithin(c.drainDeadline) {
+		closeOnce(c.drainEnded)
+	}
 }
 
 // unfinishedLocks returns the locks for which a drain waits even if they are not valid.

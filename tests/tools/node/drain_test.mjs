@@ -135,8 +135,8 @@ check("the warning of a timeout is printed before an exit", async () => {
   assert.match(stderr, /drain\(\) timed out.*"key"/);
 });
 
-check("a minimum hold that was released does not count", async ({ a, b }) => {
-  await a.withLock("drain/minimum", { holdAtLeastMs: LONG_MS }, () => {});
+check("a minimum hold that outlasts the timeout does not count", async ({ a, b }) => {
+  await a.withLock("drain/minimum", { holdAtLeastMs: 2 * LONG_MS }, () => {});
   assert.deepEqual(await a.drain(LONG_MS), []);
   await assert.rejects(b.acquire("drain/minimum", { waitMs: 0 }), { code: "held" });
 });

@@ -149,8 +149,8 @@ class DrainTest(AgentTest):
                 self.assertTrue(held.lost.wait(PATIENCE_S))
         self.assertEqual(draining.result(PATIENCE_S), [])
 
-    def test_anchors_and_minimum_holds_do_not_count(self):
-        self.cluster.lock(self.key, hold_at_least=HOUR).release()
+    def test_anchors_and_long_minimum_holds_do_not_count(self):
+        self.cluster.lock(self.key, hold_at_least=2 * HOUR).release()
         locks = [self.cluster.lock(f"many/{number:02}", 4) for number in range(20)]
         await_true("an anchor", lambda: self.cluster._driver().holder.leases._anchors)
         with self.assertLogs("cachalot"):

@@ -16,7 +16,7 @@ export async function drain(session: Session, timeoutMs: number): Promise<string
   };
   reminder = setTimeout(remind, REPORT_INTERVAL_MS);
   session.beginDrain();
-  await Promise.race([closeAfterHolders(session), timeout.promise]);
+  await Promise.race([closeAfterHolders(session, session.now() + timeoutMs), timeout.promise]);
   clearTimeout(timer);
   clearTimeout(reminder);
   const keys = session.heldKeys();
@@ -35,11 +35,11 @@ export async function drain(session: Session, timeoutMs: number): Promise<string
   return keys;
 }
 
-async function closeAfterHolders(session: Session): Promise<void> {
+async function closeAfterHolders(session: Session, deadline: number): Promise<void> {
   await Promise.allSettled(session.candidates);
   await new Promise<void>((resolve) => {
     const check = (): void => {
-      if (!session.isSettled) return;
+      if (!session.isSettled(deadline)) return;
       unobserve();
       resolve();
     };

@@ -190,12 +190,16 @@ export class Session {
     return () => this.driver.observers.delete(observer);
   }
 
-  /** No lock is held, and no acquire, release, detachment or write awaits its answer. */
-  get isSettled(): boolean {
+  /**
+   * No lock is held, no acquire, release, detachment or write awaits its answer, and no release
+   * awaits a minimum hold that ends by the deadline.
+   */
+  isSettled(deadline: number): boolean {
     const { calls, leases } = this.core;
     if (this.driver.failure || this.driver.isStopped) return true;
     return leases.byToken.size === 0
-      && calls.open.values().every(({ request }) => request.effect === "none");
+      && calls.open.values().every(({ request }) => request.effect === "none")
+      && leases.postponed.values().every(({ heldUntil }) => heldUntil > deadline);
   }
 
   /** Ends each `lead`, and ends and refuses all waits but those of holders. */

@@ -80,7 +80,7 @@ class Drain:
             # One at a time, because a look at many locks is slow.
             if not self._is_looking:
                 self._is_looking = True
-                driver.post(functools.partial(self._look, caller, is_last=left <= 0))
+                driver.post(functools.partial(self._look, caller, left))
             if left < -_DRIVER_PATIENCE:
                 return self._name(self._held())
             yield self._decided, _LOOK_INTERVAL
@@ -112,12 +112,12 @@ class Drain:
     def _name(self, leases: set[Lease]) -> None:
         self._keys = sorted({_losses.key_of(lease) for lease in leases})
 
-    def _look(self, caller: Optional[int], is_last: bool) -> None:
-        driver = self._driver
+    def _look(self, caller: Optional[int], left: float) -> None:
+        driver, is_last = self._driver, left <= 0
         further = [each.lease for each in driver.acquires.copy() if each.is_admitted]
         # The caller's own thread may be the one that has yet to take such a grant.
         held = self._held() if is_last else self._held().difference(further)
-        if is_last or not (held or further or driver.holder.awaits_releases):
+        if is_last or not (held or further or self._awaits_releases(left)):
             driver.begin_close(self._closed)
         elif held and all(driver.blocks.get(lease, 0) == caller for lease in held):
             self._waits_for_caller = True
@@ -126,6 +126,12 @@ class Drain:
             return
         self._name(held)
         self._decided.set(OK)
+
+    def _awaits_releases(self, left: float) -> bool:
+        """Also one that is postponed, if its minimum hold ends in time. A close would drop it."""
+        holder = self._driver.holder
+        hold_ends = (timer[0] for timer in holder.leases.postponed.values() if timer)
+        return holder.awaits_releases or min(hold_ends, default=NEVER) < holder.timers.now + left
 
     def _go_on_without_caller(self) -> list[str]:
         rest = Drain(self._driver, self._timeout - self._clock.read(), self._on_close)

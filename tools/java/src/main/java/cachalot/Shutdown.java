@@ -1,6 +1,5 @@
 package cachalot;
 
-import cachalot.core.Core;
 import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Clock;
@@ -49,7 +48,10 @@ final class Shutdown {
 
   List<String> drain(long timeout) {
     long end = Clock.SYSTEM.now() + timeout;
-    client.loop.post(Core::drain);
+    client.loop.post(core -> {
+      core.awaitHoldsUntil(end);
+      core.drain();
+    });
     begin(Reply.DRAINING);
     client.loop.awaitDrained(end - Clock.SYSTEM.now());
     // A leader whose lock has expired holds nothing, but its work may still run.
