@@ -91,6 +91,27 @@ const CASES = {
       await Promise.all([client.drain(25_000), other]);`), { end: 0, stdout: "", stderr: "" });
   },
 
+  async "setting the time of day is no suspend, in either thread"() {
+    const preload = `import threads from "node:worker_threads";
+      import vm from "node:vm";
+      import { syncBuiltinESMExports } from "node:module";
+      const [{ Worker }, { runInNewContext }] = [threads, vm];
+      // Each reading is an hour after the last.
+      const now = "(() => { let time = 2e12; return () => time += 3600_000; })()";
+      Date.now = eval(now);
+      vm.runInNewContext = (code) => code === "Date.now" ? Date.now : runInNewContext(code);
+      threads.Worker = function (program, options) {
+        return new Worker("Date.now = " + now + ";" + program, options);
+      };
+      syncBuiltinESMExports();`;
+    assert.deepEqual(await runScript(`import { setTimeout } from "node:timers/promises";
+      await connect().lead("time", {}, async (_, stop) => {
+        await setTimeout(600);
+        console.log(stop.aborted);
+      });`, { flags: ["--import", `data:text/javascript,${encodeURIComponent(preload)}`] }),
+    { end: 0, stdout: "false\n", stderr: "" });
+  },
+
   async "with onOverrun, a blocked event loop does not end the process"() {
     const { end, stdout } = await runScript(`const shutdown = new AbortController();
       const onOverrun = (message) => (console.log(message), shutdown.abort());

@@ -1,15 +1,15 @@
-// Simulates a suspend, which only the time of day counts. Import it before the client.
+// Simulates a suspend, which the monotonic clock does not count. Import it before the client.
 import { syncBuiltinESMExports } from "node:module";
-import vm from "node:vm";
+import os from "node:os";
 
-const { runInNewContext } = vm;
+const { uptime } = os;
 let suspendedMs = 0;
 
-// The client takes Date.now from a new context.
-vm.runInNewContext = (code, ...rest) =>
-  code === "Date.now" ? () => Date.now() + suspendedMs : runInNewContext(code, ...rest);
+os.uptime = () => uptime() + suspendedMs / 1000;
 syncBuiltinESMExports();
 
 export function suspend(durationMs) {
   suspendedMs += durationMs;
+  // The monotonic clock does count the time that the kernel takes to suspend and to resume.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
 }

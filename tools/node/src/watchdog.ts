@@ -4,7 +4,7 @@ import { runInThisContext } from "node:vm";
 import { isMainThread, Worker } from "node:worker_threads";
 import { CachalotError } from "./errors.js";
 import { warn } from "./log.js";
-import { timeOfDay } from "./transport/clock.js";
+import { sharedTime } from "./transport/clock.js";
 
 // Ends the process from its main thread with code 70 (EX_SOFTWARE), and runs no exit listener.
 //
@@ -32,6 +32,8 @@ process.reallyExit(70);
 const PROGRAM = `
 const { write } = require("node:fs");
 const { parentPort, receiveMessageOnPort, workerData } = require("node:worker_threads");
+const { uptime } = require("node:os");
+const sharedTime = process.platform === "linux" ? () => uptime() * 1000 : Date.now;
 const alarms = new Map();
 let inspector, timer;
 try {
@@ -51,12 +53,12 @@ function take({ id, alarm }) {
 
 function review() {
   clearTimeout(timer);
-  const [now, timeOfDay] = [performance.now(), Date.now()];
+  const [now, sharedNow] = [performance.now(), sharedTime()];
   for (let next; next = receiveMessageOnPort(parentPort);) take(next.message);
   let sleepMs = 250;
   for (const alarm of alarms.values()) {
-    // The time of day counts a suspend, and the time that the message took.
-    const leftMs = Math.min(alarm.at - now, alarm.sentAt + alarm.leftMs - timeOfDay);
+    // The shared time counts a suspend, and the time that the message took.
+    const leftMs = Math.min(alarm.at - now, alarm.sentAt + alarm.leftMs - sharedNow);
     if (leftMs <= 0) return end(alarm);
     sleepMs = Math.min(sleepMs, leftMs);
   }
@@ -116,7 +118,7 @@ export class Watchdog {
 
   /** The work overruns in `leftMs`, and the validity ends `marginMs` after that. */
   arm(leftMs: number, marginMs: number, why: string): void {
-    const alarm = { sentAt: timeOfDay(), leftMs: leftMs + marginMs / 4, marginMs, line: say(why) };
+    const alarm = { sentAt: sharedTime(), leftMs: leftMs + marginMs / 4, marginMs, line: say(why) };
     this.thread.worker.postMessage({ id: this.id, alarm });
   }
 

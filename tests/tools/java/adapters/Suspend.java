@@ -3,18 +3,20 @@ import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/** Simulates a suspend, which only the time of day counts. */
+/** Simulates a suspend, which the monotonic clock does not count. */
 final class Suspend {
   private Suspend() {}
 
-  static void simulate(Duration length) {
+  static void simulate(Duration length) throws InterruptedException {
     try {
-      Field source = Clock.class.getDeclaredField("dayMillis");
+      Field source = Clock.class.getDeclaredField("coarseMillis");
       source.setAccessible(true);
       LongSupplier former = (LongSupplier) source.get(Clock.SYSTEM);
       source.set(Clock.SYSTEM, (LongSupplier) () -> former.getAsLong() + length.toMillis());
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("cannot replace the clock's time of day: " + e, e);
+      throw new IllegalStateException("cannot replace the clock's uptime: " + e, e);
     }
+    // It does count the time that the kernel takes to suspend and to resume.
+    Thread.sleep(2);
   }
 }

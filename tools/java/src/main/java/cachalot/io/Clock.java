@@ -1,46 +1,64 @@
 package cachalot.io;
 
 import cachalot.core.Time;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
-/** The monotonic clock, plus the steps of the time of day that show a suspend (contract 1.1). */
+/**
+ * The monotonic clock, plus the steps of a coarse clock that counts a suspend (contract 1.1). That
+ * is the uptime on Linux, and the time of day elsewhere. A reading needs no memory.
+ */
 public final class Clock {
-  public static final Clock SYSTEM = new Clock(System::nanoTime, System::currentTimeMillis);
+  public static final Clock SYSTEM = ofSystem();
 
-  /** The time of day has whole milliseconds. */
-  private static final long TOLERANCE = 2 * Time.MILLISECOND;
-
-  /** How far the time of day, and this clock, are ahead of the monotonic one. */
-  private record Offsets(long ofDay, long own) {}
+  /** A suspend and its resume take longer than this on the monotonic clock too. */
+  private static final long COMPARISON_INTERVAL = Time.MILLISECOND;
 
   private final LongSupplier monotonic;
-  private final LongSupplier dayMillis;
-  private final AtomicReference<Offsets> offsets;
+  private final LongSupplier coarseMillis;
+  /** A smaller step can be the rounding of two coarse readings. */
+  private final long tolerance;
+  /** How far the coarse clock, and this one, are ahead of the monotonic one. */
+  private long coarseOffset;
+  private volatile long ownOffset;
+  private volatile long comparedAt;
 
-  Clock(LongSupplier monotonic, LongSupplier dayMillis) {
+  Clock(LongSupplier monotonic, LongSupplier coarseMillis, long resolutionMillis) {
     this.monotonic = monotonic;
-    this.dayMillis = dayMillis;
-    long start = monotonic.getAsLong();
-    offsets = new AtomicReference<>(
-        new Offsets(dayMillis.getAsLong() * Time.MILLISECOND - start, -start));
+    this.coarseMillis = coarseMillis;
+    tolerance = 2 * resolutionMillis * Time.MILLISECOND;
+    comparedAt = monotonic.getAsLong();
+    coarseOffset = coarseMillis.getAsLong() * Time.MILLISECOND - comparedAt;
+    ownOffset = -comparedAt;
+  }
+
+  private static Clock ofSystem() {
+    Uptime uptime = Uptime.open();
+    return uptime == null ? new Clock(System::nanoTime, System::currentTimeMillis, 1)
+        : new Clock(System::nanoTime, uptime, Uptime.RESOLUTION_MILLIS);
   }
 
   public long now() {
-    while (true) {
-      Offsets known = offsets.get();
-      // Two readings, so that a pause between the clocks does not look like a step.
-      long before = monotonic.getAsLong();
-      long day = dayMillis.getAsLong() * Time.MILLISECOND;
-      long after = monotonic.getAsLong();
-      long forward = day - after - known.ofDay;
-      if (forward > TOLERANCE) {
-        offsets.compareAndSet(known, new Offsets(day - after, known.own + forward));
-      } else if (day - before - known.ofDay < -TOLERANCE) {
-        offsets.compareAndSet(known, new Offsets(day - before, known.own));
-      } else {
-        return after + known.own;
-      }
+    long time = monotonic.getAsLong();
+    return time - comparedAt < COMPARISON_INTERVAL ? time + ownOffset : compare();
+  }
+
+  private synchronized long compare() {
+    // Two readings, so that a pause between the clocks does not look like a step.
+    long before = monotonic.getAsLong();
+    if (before - comparedAt < COMPARISON_INTERVAL) {
+      return before + ownOffset;
     }
+    long coarse = coarseMillis.getAsLong() * Time.MILLISECOND;
+    long after = monotonic.getAsLong();
+    long forward = coarse - after - coarseOffset;
+    if (forward > tolerance) {
+      // The rounding must not make the suspend shorter than it was.
+      ownOffset += forward + tolerance;
+      coarseOffset = coarse - after;
+    } else if (coarse - before - coarseOffset < -tolerance) {
+      coarseOffset = coarse - before;
+    }
+    comparedAt = before;
+    return after + ownOffset;
   }
 }
