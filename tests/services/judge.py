@@ -4,7 +4,7 @@ import collections
 import itertools
 import signal
 
-OVERRUN = 70
+OVERRUNS = (70, -signal.SIGKILL)  # Node.js and Java kill themselves.
 CLEAN_EXITS = (0, 128 + signal.SIGTERM)  # The second is the JVM's.
 STORE_TIMEOUT_S = 2
 
@@ -47,7 +47,7 @@ def cannot_know(history, deposit, calls):
     if deposit.status is None:
         return any(
             end.replica == deposit.replica
-            and (end.signal == signal.SIGKILL or end.code == OVERRUN)
+            and (end.signal == signal.SIGKILL or end.code in OVERRUNS)
             and end.started <= deposit.ended
             and deposit.sent <= end.ended
             for end in history.exits
@@ -87,22 +87,22 @@ def lost_deposit(history):
 
 
 def overrun_survived(history):
-    """A process whose work ignores its signal ends with 70 before the successor begins."""
+    """A process whose work ignores its signal ends itself before the successor begins."""
     for first, successor in itertools.pairwise(history.first_ticks()):
         if first.is_stubborn and not any(
             end.replica == first.replica
-            and end.code == OVERRUN
+            and end.code in OVERRUNS
             and first.connected <= end.ended <= successor.served
             for end in history.exits
         ):
-            yield f"{first.replica} had not exited with {OVERRUN} before {successor}"
+            yield f"{first.replica} had not ended itself before {successor}"
 
 
 def wrong_exit(history):
     """A process ends only when it is told to, and then cleanly, or because of an overrun."""
     for end in history.exits:
         is_clean = end.signal == signal.SIGTERM and end.code in CLEAN_EXITS
-        is_overrun = end.is_stubborn and end.code == OVERRUN
+        is_overrun = end.is_stubborn and end.code in OVERRUNS
         if not (is_clean or is_overrun or end.signal == signal.SIGKILL):
             yield str(end)
 

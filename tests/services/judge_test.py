@@ -59,7 +59,8 @@ class JudgeTest(unittest.TestCase):
 
     def test_stubborn_work_ends_before_its_successor_begins(self):
         calls = [tick(1, 1, 1, is_stubborn=True), tick(2, 3, 3)]
-        self.expect([], calls=calls, exits=[Exit("r1", 70, None, 0, 2, True)])
+        for code in 70, -9:
+            self.expect([], calls=calls, exits=[Exit("r1", code, None, 0, 2, True)])
         self.expect(["overrun_survived"], calls=calls, exits=[Exit("r1", 70, None, 0, 4, True)])
         self.expect(["overrun_survived"], calls=calls)
 

@@ -98,7 +98,7 @@ func (c *Coordinator) mustStopLeading(ctx context.Context) bool {
 // err is the outage that has failed the work, if there was one.
 func (t *term) run(work func(context.Context, *HeldLock) error) (isFinal bool, err error) {
 	defer t.resign() // also after a panic or runtime.Goexit
-	go t.watch()
+	go t.watch(t.observe().now)
 	if t.Err() == nil {
 		err = work(t, t.lock)
 	}

@@ -34,6 +34,7 @@ type term struct {
 type termStatus struct {
 	trouble               string // "was in danger" or "was lost", for good; otherwise empty
 	isReleased            bool   // the work has resigned by itself
+	now                   time.Duration
 	untilDanger, untilEnd time.Duration
 	margin                time.Duration // the work must return this long before the end
 }
@@ -76,7 +77,8 @@ func (t *term) observe() termStatus {
 	d, lease := t.lock.coordinator.driver, t.lock.lease
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	left, confirmation := lease.ValidUntil()-d.now(), lease.Confirmation
+	now := d.now()
+	left, confirmation := lease.ValidUntil()-now, lease.Confirmation
 	switch {
 	case t.lock.reason == ErrReleased:
 	case t.lock.reason != nil || left <= 0:
@@ -88,7 +90,7 @@ func (t *term) observe() termStatus {
 	// A revoked lock runs out although the cluster answers, so calls wait as usual.
 	t.setInDanger(margin < left && left <= confirmation/3 && t.lock.reason == nil && !isClosed(t.returned))
 	return termStatus{
-		trouble: t.trouble, isReleased: t.lock.reason == ErrReleased,
+		trouble: t.trouble, isReleased: t.lock.reason == ErrReleased, now: now,
 		untilDanger: left - confirmation/3, untilEnd: left, margin: margin,
 	}
 }
@@ -105,23 +107,28 @@ func (t *term) setInDanger(isInDanger bool) {
 	t.isInDanger = isInDanger
 }
 
-// watch is the watchdog. It ends the context in time, and then the process if the work overruns.
-func (t *term) watch() {
+// watch is the watchdog, started at wakeAt. It ends the context in time, and then
+// the process if the work overruns.
+func (t *term) watch(wakeAt time.Duration) {
 	lost, shuttingDown := t.lock.lossContext().Done(), t.lock.coordinator.shuttingDown
-	for {
+	for wasPaused := false; ; {
 		status := t.check()
+		// If it has overslept since the leadership was last safe, so has the work.
+		wasPaused = wasPaused && status.untilDanger <= 0 || status.now-wakeAt > status.margin
 		if status.isReleased || isClosed(t.returned) {
 			return
 		}
 		pause := status.untilEnd - status.margin
 		if pause <= 0 {
-			t.overrun(status)
+			t.overrun(status, wasPaused)
 			return
 		}
 		if status.untilDanger > 0 {
 			pause = status.untilDanger
 		}
-		timer := time.NewTimer(holder.Min(pause, suspendPoll))
+		pause = holder.Min(pause, suspendPoll)
+		wakeAt = status.now + pause
+		timer := time.NewTimer(pause)
 		select {
 		case <-timer.C:
 		case <-t.returned:
@@ -134,17 +141,21 @@ func (t *term) watch() {
 	}
 }
 
-func (t *term) overrun(status termStatus) {
+func (t *term) overrun(status termStatus, wasPaused bool) {
 	reaction := "ending the process"
 	if t.onOverrun != nil {
 		reaction = "calling OnOverrun"
+	}
+	advice := "Make the work return when its context ends, or use a longer TTL"
+	if wasPaused {
+		advice = "The process was paused or got no CPU time; use a longer TTL if that is normal"
 	}
 	// This line must not wait behind others in the logger's queue.
 	logged := make(chan struct{})
 	go func() {
 		defer close(logged)
-		t.lock.coordinator.driver.log.logf("cachalot: the work for %q has not returned, and another leader may start; %s. "+
-			"Make the work return when its context ends, or use a longer TTL", t.lock.key, reaction)
+		t.lock.coordinator.driver.log.logf("cachalot: the work for %q has not returned, and another leader may start; %s. %s",
+			t.lock.key, reaction, advice)
 	}()
 	awaitClosed(logged, holder.Min(status.margin/4, overrunLogTimeoutMax))
 	if t.onOverrun == nil {

@@ -235,6 +235,19 @@ func TestOnOverrunIsCalledOnceAndNotBeforeTheDeadlineNears(t *testing.T) {
 	expect(t, len(c.overruns), 0)
 }
 
+func TestAnOverrunAfterAPauseDoesNotBlameTheWork(t *testing.T) {
+	d := newDouble(t)
+	c := lead(t, d.Coordinator, time.Minute)
+	receive(t, c.terms)
+	d.advance(time.Minute)
+	receive(t, c.overruns)
+	d.log.await(t, "has not returned")
+	expect(t, d.log.count("was paused"), 1)
+	expect(t, d.log.count("Make the work"), 0)
+	c.cancel()
+	must(t, c.end(t, nil))
+}
+
 func TestTheWatchdogOutlivesAFailedCoordinator(t *testing.T) {
 	d := newDouble(t)
 	c := lead(t, d.Coordinator, time.Minute)

@@ -24,10 +24,10 @@ for (const [format, bundle] of [["esm", "bundle.mjs"], ["cjs", "bundle.cjs"]]) {
       "bundled_main.mjs", "--bundle", `--format=${format}`, "--platform=node", "--minify",
       "--keep-names", `--outfile=${bundle}`, "--log-level=warning",
     ]);
-    const { status, signal, stdout, stderr, error } =
+    const { signal, stdout, stderr, error } =
       spawnSync(process.execPath, [bundle], { encoding: "utf8", timeout: 40_000 });
     assert.ifError(error);
     assert.equal(stdout, "true,true", stderr);
-    assert.ok(status === 70 || signal === "SIGKILL", stderr);
+    assert.equal(signal, "SIGKILL", stderr);
   });
 }

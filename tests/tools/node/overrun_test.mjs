@@ -6,50 +6,50 @@ import { test } from "node:test";
 import { runScript } from "./support.mjs";
 
 const WHY = /the work for "election\/\w+" has not returned.*ends the process/;
-const AS_PID_1 = ["unshare", "--map-root-user", "--pid", "--kill-child"];
+const AS_PID_1 = ["prlimit", "--core=0", "unshare", "--map-root-user", "--pid", "--kill-child"];
 const LACKS_NAMESPACES = spawnSync(AS_PID_1[0], [...AS_PID_1.slice(1), "true"]).status !== 0;
 const PERMISSION = ["--permission", "--experimental-permission"]
   .find((each) => process.allowedNodeEnvironmentFlags.has(each));
 
-// The lease gives a margin of a second, so that the exit precedes SIGKILL on a loaded machine too.
+// The lease gives a margin of a second, so that the log precedes the end on a loaded machine too.
 const leader = (name, work, ttlMs = 10_000) => `import { execSync } from "node:child_process";
   import { writeSync } from "node:fs";
   process.on("exit", () => writeSync(1, "exit hook"));
   const client = connect();
   await client.lead("${name}", { ttlMs: ${ttlMs} }, async (leadership, stop) => { ${work} });`;
 
-async function expectEnd(script, ends, options) {
+async function expectEnd(script, options, signal = "SIGKILL") {
   const { end, stdout, stderr } = await runScript(script, options);
-  assert.ok(ends.includes(end), `it ended with ${end}: ${stderr}`);
+  assert.equal(end, signal, stderr);
   assert.equal(stdout, "");
   return stderr;
 }
 
 const CASES = {
-  async "work that ignores a revocation has until the deadline, and exits with 70"() {
+  async "work that ignores a revocation has until the deadline"() {
     const { end, stdout, stderr } = await runScript(leader("revoked", `
       await client.revoke("election/revoked", "enough");
       setInterval(() => writeSync(1, leadership.remainingMs + "\\n"), 100);
       await new Promise(() => {});`));
-    assert.equal(end, 70);
+    assert.equal(end, "SIGKILL");
     assert.match(stderr, WHY);
     assert.match(stderr, /revoked: enough\), so lead/);
     assert.match(stdout, /^(\d+\n)+$/);
     assert.ok(Number(stdout.trim().split("\n").at(-1)) < 5000);
   },
 
-  async "a synchronous loop exits with 70"() {
+  async "a synchronous loop is ended"() {
     // It sleeps first, so that it keeps a core busy only briefly.
     const work = `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8500); for (;;);`;
-    const stderr = await expectEnd(leader("loop", work), [70]);
+    const stderr = await expectEnd(leader("loop", work));
     assert.match(stderr, WHY);
     assert.match(stderr, /its event loop was blocked, or the process was paused/);
   },
 
-  async "execSync is ended by SIGKILL"() {
+  async "execSync is ended"() {
     // The child ends with its input, which this process closes when the leader has ended.
     const work = `execSync("cat", { stdio: [0, "ignore", "ignore"] });`;
-    assert.match(await expectEnd(leader("native", work), ["SIGKILL"]), WHY);
+    assert.match(await expectEnd(leader("native", work)), WHY);
   },
 
   async "a file request that hangs does not keep the process alive"() {
@@ -61,14 +61,25 @@ const CASES = {
       blocks: `${read}; Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);`,
     };
     await Promise.all(Object.entries(works).map(([name, work]) =>
-      expectEnd(leader(name, work, 3000), [70, "SIGKILL"])));
+      expectEnd(leader(name, work, 3000))));
+  },
+
+  async "a worker in a native call does not keep the process alive, even without a shell"() {
+    const fifo = `${process.env.CACHALOT_AGENT}.worker`;
+    execFileSync("mkfifo", [fifo]);
+    const read = `require("node:fs").readFileSync(${JSON.stringify(fifo)})`;
+    await expectEnd(leader("pool", `const { Worker } = await import("node:worker_threads");
+      process.execve = undefined;
+      new Worker(${JSON.stringify(read)}, { eval: true, execArgv: [] });
+      await client.revoke("election/pool", "enough");
+      await new Promise(() => {});`, 3000));
   },
 
   async "a log that blocks does not keep the process alive"() {
     const prefix = ["bash", "-c", 'exec "$@" 2> >(exec tail --pid=$$ -f /dev/null)', "bash"];
     const work = `execSync("timeout 1 cat /dev/zero >&2 || true", { stdio: [0, "ignore", 2] });
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);`;
-    await expectEnd(leader("full", work, 3000), ["SIGKILL"], { prefix });
+    await expectEnd(leader("full", work, 3000), { prefix });
   },
 
   async "lead in a worker thread ends the whole process"() {
@@ -79,7 +90,7 @@ const CASES = {
       }));`;
     assert.match(await expectEnd(`import { Worker } from "node:worker_threads";
       new Worker(${JSON.stringify(work)}, { eval: true, execArgv: [] });
-      setInterval(() => {}, 1000);`, [70]), WHY);
+      setInterval(() => {}, 1000);`), WHY);
   },
 
   async "a renewal and the work's return disarm the watchdog"() {
@@ -138,7 +149,7 @@ const CASES = {
     assert.match(stdout, /^configuration .*allow worker threads, or pass onOverrun\nled\n$/);
   },
 
-  async "under the permission model, lead works, and a blocked loop ends by SIGKILL"(t) {
+  async "under the permission model, lead works, and a blocked loop is ended"(t) {
     if (!PERMISSION) return t.skip("this Node.js has no permission model");
     const { end, stdout } = await runScript(`const cluster = new Cluster();
       await cluster.lead("name", {}, () => console.log("led"));
@@ -148,15 +159,16 @@ const CASES = {
     assert.deepEqual([end, stdout], ["SIGKILL", "led\n"]);
   },
 
-  async "PID 1 exits with 70 in a loop, and right after a native call"(t) {
+  async "PID 1 ends by a trap, whatever its main thread does"(t) {
     if (LACKS_NAMESPACES) return t.skip("unshare cannot make a PID namespace");
     const works = {
       waits: "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);",
-      runs: 'execSync("sleep 5"); writeSync(1, "went on");',
+      runs: 'execSync("cat", { stdio: [0, "ignore", "ignore"] });',
+      idles: 'await client.revoke("election/idles", "enough"); await new Promise(() => {});',
     };
     await Promise.all(Object.entries(works).map(async ([name, work]) => {
       const script = leader(name, `if (process.pid !== 1) process.exit(1); ${work}`, 3000);
-      assert.match(await expectEnd(script, [70], { prefix: AS_PID_1 }), WHY);
+      await expectEnd(script, { prefix: AS_PID_1 }, "SIGTRAP");
     }));
   },
 };

@@ -470,16 +470,42 @@ class WithAgent(AgentTest):
             """
         )
 
-    def overrun(self, process, revokes=True):
+    def overrun(self, process, revokes=True, ends=(70, -signal.SIGKILL)):
+        """On a busy machine, the kernel can come before the exit if the lease is short."""
         if revokes:
             self.other.revoke(self.lock, "enough")
-        self.assertEqual(process.wait(PATIENCE_S), 70)
+        self.assertIn(process.wait(PATIENCE_S), ends)
         self.assertEqual(process.stdout.read(), "")
         return process.stderr.read()
 
     def test_an_overrun_ends_the_process_without_exit_hooks(self):
-        process = self.start_leader("atexit.register(print, 'hook')", "time.sleep(3600)", ttl=5)
-        self.assertIn("exit code 70", self.overrun(process))
+        process = self.start_leader("atexit.register(print, 'hook')", "time.sleep(3600)", ttl=10)
+        self.assertIn("exit code 70", self.overrun(process, ends=[70]))
+
+    def test_an_overrun_needs_no_gil(self):
+        process = self.start_leader("import ctypes", "ctypes.PyDLL(None).sleep(3600)", ttl=2)
+        self.overrun(process, revokes=False, ends=[-signal.SIGKILL])
+
+    def test_the_kernel_spares_a_leader_that_is_renewed_or_has_resigned(self):
+        process = self.start_leader(work="time.sleep(3.5)", after="time.sleep(3.5)", ttl=3)
+        self.assertEqual(process.wait(PATIENCE_S), 0)
+
+    def start_paused_leader(self, before="pass"):
+        """Its clock jumps past the validity. That of the kernel does not."""
+        jump = "clock._first = lambda read=clock._first: read() + 3600"
+        work = f"clock = held._handle._driver.clock; {before}; {jump}; time.sleep(3600)"
+        return self.start_leader("from unittest import mock", work)
+
+    def test_an_overrun_after_a_pause_does_not_blame_the_work(self):
+        errors = self.overrun(self.start_paused_leader(), revokes=False, ends=[70])
+        self.assertIn("paused", errors)
+        self.assertNotIn("sooner", errors)
+
+    def test_an_overrun_needs_no_memory(self):
+        before = (
+            "stop.is_set = cachalot._unpatched.allocate_lock = mock.Mock(side_effect=MemoryError)"
+        )
+        self.overrun(self.start_paused_leader(before), revokes=False, ends=[70])
 
     def test_an_overrun_needs_neither_the_log_nor_the_clients_thread(self):
         work = "logging.lastResort.acquire(); cluster._driver().post(None); time.sleep(3600)"

@@ -124,6 +124,7 @@ class Election(_Candidate):
         or raises by itself, so does this call.
 
         If the work still runs shortly before the lock's validity ends, the process exits with 70.
+        If it cannot, because it is paused or the work keeps the GIL, Linux kills it.
 
         ttl: the lease. The default is that of the election.
         on_overrun: is called with the Lock, in another thread, in place of that exit.

@@ -59,8 +59,9 @@ public final class Election {
    * <p>While the leadership is in danger, the client's releases,
    * hand-overs, writes and reads do not wait for the cluster, and end as at its timeout.
    *
-   * <p><b>If the work still runs when the lock's validity is about to end, this halts the JVM</b>
-   * with the exit code 70, so that no successor starts beside it.
+   * <p><b>If the work still runs when the lock's validity is about to end, this ends the
+   * process</b>, so that no successor starts beside it: by SIGKILL on Linux, and otherwise with the
+   * exit code 70.
    *
    * @param <E> the checked exception of the work
    * @param work what the leader does
@@ -83,7 +84,7 @@ public final class Election {
    * @throws CachalotException if retrying cannot help, as with a missing access rule
    */
   public <E extends Exception> void lead(Work<E> work, LockOptions options) throws E {
-    lead(work, options, Watchdog.HALT);
+    lead(work, options, new ProcessEnd());
   }
 
   /**
@@ -92,7 +93,7 @@ public final class Election {
    * @param <E> the checked exception of the work
    * @param work what the leader does
    * @param options how to acquire the lock
-   * @param onOverrun runs in place of the halt, in another thread and at most once for each term;
+   * @param onOverrun runs in place of that end, in another thread and at most once for each term;
    *     a successor may then start beside the work, for which this call keeps waiting
    * @throws E if the work fails while the leadership is safe, or at a shutdown
    * @throws IllegalArgumentException if the options ask for anything but one exclusive key, or name

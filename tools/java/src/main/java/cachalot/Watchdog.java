@@ -4,6 +4,7 @@ import cachalot.core.Promise;
 import cachalot.core.Reply;
 import cachalot.core.Time;
 import cachalot.io.Clock;
+import cachalot.io.Result;
 import cachalot.io.Threads;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.locks.LockSupport;
@@ -13,9 +14,6 @@ import java.util.concurrent.locks.LockSupport;
  * lock. It depends on neither the client's thread nor the log, and needs no memory to wait.
  */
 final class Watchdog {
-  /** Ends the process without shutdown hooks. The code is EX_SOFTWARE of sysexits.h. */
-  static final Runnable HALT = () -> Runtime.getRuntime().halt(70);
-
   /** A sleep does not count a suspend of the machine. */
   private static final long LONGEST_SLEEP = 250 * Time.MILLISECOND;
   private static final long LOG_TIMEOUT_MAX = 100 * Time.MILLISECOND;
@@ -25,6 +23,7 @@ final class Watchdog {
   private final Runnable onOverrun;
   private final Thread thread = Threads.create("cachalot-watchdog", this::watch);
   private final Thread reporter;
+  private final Result<Boolean> prepared = new Result<>();
   private volatile boolean isCancelled;
   private boolean isInDanger;
 
@@ -34,7 +33,7 @@ final class Watchdog {
     this.onOverrun = onOverrun;
     String text = Threads.printable(lock.key())
         + ": the leader's work has not returned, and its lock is about to expire; "
-        + (onOverrun == HALT ? "ending the process with exit code 70" : "calling onOverrun");
+        + (onOverrun instanceof ProcessEnd ? "ending the process" : "calling onOverrun");
     String line = "cachalot: " + text;
     reporter = Threads.create("cachalot-overrun", () -> {
       // The logger may be slow, buffered, or already shut down.
@@ -43,8 +42,10 @@ final class Watchdog {
     });
   }
 
+  /** Returns when the watchdog has all that it needs, because the work may fill the heap. */
   void start() {
     thread.start();
+    prepared.join();
   }
 
   synchronized void cancel() {
@@ -65,6 +66,13 @@ final class Watchdog {
   }
 
   private void watch() {
+    try {
+      if (onOverrun instanceof ProcessEnd end) {
+        end.prepare();
+      }
+    } finally {
+      prepared.complete(true);
+    }
     while (!isCancelled) {
       long now = Clock.SYSTEM.now();
       // A revocation or a loss does not change the last confirmation.
