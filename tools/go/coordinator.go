@@ -58,10 +58,10 @@ type Coordinator struct {
 	driver  *driver
 
 	// Under the driver's mutex.
-	held      map[Token]*HeldLock  // until they are released, or their validity ends
-	byKey     map[string]*HeldLock // those that Lock took
-	releasing map[*HeldLock]bool   // until their release or detachment is answered
-	leading   map[*HeldLock]bool   // those of Lead, until it has resigned
+	held      map[Token]*HeldLock // until they are released, or their validity ends
+	byKey     keyUses
+	releasing map[*HeldLock]bool // until their release or detachment is answered
+	leading   map[*HeldLock]bool // those of Lead, until it has resigned
 	// The open acquires, each with the lock from whose context its own derives, or nil.
 	acquiring map[*holder.Acquisition]*HeldLock
 	// The earliest timeout of a Drain, at which it closes the coordinator.
@@ -90,7 +90,7 @@ func NewCoordinator(agent string, others []string, config *Config) *Coordinator 
 }
 
 func newCoordinator(config *Config) *Coordinator {
-	c := &Coordinator{held: map[Token]*HeldLock{}, byKey: map[string]*HeldLock{}}
+	c := &Coordinator{held: map[Token]*HeldLock{}, byKey: keyUses{uses: map[string]keyUse{}}}
 	c.releasing, c.leading = map[*HeldLock]bool{}, map[*HeldLock]bool{}
 	c.acquiring = map[*holder.Acquisition]*HeldLock{}
 	c.shuttingDown, c.drainEnded = make(chan struct{}), make(chan struct{})
@@ -175,53 +175,6 @@ func (c *Config) fillDefaults() {
 // call connects when it needs to.
 func (c *Coordinator) Connect() error {
 	return c.awaitReady(context.Background()).of("connect", "")
-}
-
-// Lock takes key for duration, or fails at once with ErrHeld. The lock is not
-// renewed automatically. Held returns its token and context.
-func (c *Coordinator) Lock(key string, duration time.Duration) error {
-	lock, err := c.Acquire(context.Background(), key, duration, &Options{Wait: NoWait, NoRenew: true})
-	if err != nil {
-		return err
-	}
-	c.driver.mutex.Lock()
-	defer c.driver.mutex.Unlock()
-	if lock.reason == nil {
-		c.byKey[key] = lock
-	}
-	return nil
-}
-
-// Held returns the lock that Lock took for key, or nil if it is no longer held.
-func (c *Coordinator) Held(key string) *HeldLock {
-	if lock := c.find(key); lock != nil && lock.Err() == nil {
-		return lock
-	}
-	return nil
-}
-
-func (c *Coordinator) find(key string) *HeldLock {
-	c.driver.mutex.Lock()
-	defer c.driver.mutex.Unlock()
-	return c.byKey[key]
-}
-
-// Renew extends a lock that Lock took to duration from now.
-func (c *Coordinator) Renew(key string, duration time.Duration) error {
-	if lock := c.find(key); lock != nil {
-		return lock.Renew(untilDanger, duration)
-	}
-	return (&Error{Reason: ErrNotHeld}).of("renew", key)
-}
-
-// Release releases the latest lock that Lock took for key, whichever goroutine
-// took it. Goroutines that share a key must use Acquire instead: one that has
-// overrun its lease would release the lock of the next.
-func (c *Coordinator) Release(key string) error {
-	if lock := c.find(key); lock != nil {
-		return lock.Release()
-	}
-	return (&Error{Reason: ErrNotHeld}).of("release", key)
 }
 
 // GetLocks maps each held key in the cluster to its owner, or to its agent if it

@@ -185,7 +185,7 @@ func (l *HeldLock) onLoss() {
 		l.logLoss("the agent says that it is not held: " + text)
 	}
 	l.cancel(l.reason)
-	// Close and Coordinator.Release find it for as long as it may exclude others.
+	// Close and Drain find it for as long as it may exclude others.
 	if l.lease.Loss == holder.Released {
 		l.forget()
 	} else {
@@ -205,11 +205,7 @@ func (l *HeldLock) logLoss(cause string) {
 }
 
 func (l *HeldLock) forget() {
-	c := l.coordinator
-	delete(c.held, l.token)
-	if c.byKey[l.key] == l {
-		delete(c.byKey, l.key)
-	}
+	delete(l.coordinator.held, l.token)
 }
 
 // use runs one of the caller's operations while the lock is held.
