@@ -115,6 +115,16 @@ class GuestTest(unittest.TestCase):
         )
         self.assertEqual(self.agent.run("try", "k").returncode, 1)
 
+    def test_a_lock_outside_a_block_does_not_pass_on_at_exit_while_a_daemon_thread_runs(self):
+        self.run_program(
+            """
+            import threading
+            held = join().lock("k", 600)
+            threading.Thread(target=time.sleep, args=[600], daemon=True).start()
+            """
+        )
+        self.assertEqual(self.agent.run("try", "k").returncode, 1)
+
     def test_the_close_of_a_member_keeps_the_lock_of_its_caller(self):
         self.run_program(
             """
@@ -379,7 +389,7 @@ class GuestTest(unittest.TestCase):
         self.assertIn("'dropped' is released because its Lock object was dropped", said)
         self.assertIn("lock_lost", said)
 
-    def test_a_loss_is_logged_within_its_block_and_a_member_has_no_event_for_it(self):
+    def test_a_loss_is_logged_within_its_block(self):
         self.run_program(
             """
             import cachalot, logging, logging.handlers, queue
@@ -390,13 +400,9 @@ class GuestTest(unittest.TestCase):
                 revoke("k")
                 while records.get().cachalot_event != "lock_lost":
                     pass
-                for use in lambda: held.lost, lambda: member.lock("other", on_loss=print):
-                    try:
-                        use()
-                    except cachalot.Error as error:
-                        print("needs cachalot.connect()" in str(error))
+                print(held.lost.is_set())
             """,
-            "True\nTrue\n",
+            "True\n",
         )
 
     def test_the_log_goes_to_logging(self):

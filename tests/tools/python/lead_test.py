@@ -162,8 +162,6 @@ class WithDouble(unittest.TestCase):
         self.assertRaisesRegex(cachalot.Error, "ttl", self.election.lead, Work(), ttl=0.01)
         self.assertRaises(TypeError, self.election.lead, coroutine)
         self.assertRaises(TypeError, self.election.lead, Work(), on_overrun=coroutine)
-        of_member = cachalot.Member.__new__(cachalot.Member).election("boss")
-        self.assertRaisesRegex(cachalot.Error, "Member cannot lead", of_member.lead, Work())
 
     def test_danger_stops_the_work_while_the_lock_is_valid_and_renewals_go_on(self):
         leading = self.lead(work := Work(), ttl=6, on_overrun=print)

@@ -28,9 +28,9 @@ import sys
 from types import TracebackType
 from typing import TYPE_CHECKING, Iterable, Optional, Sequence, Type, Union
 
-from cachalot import _arguments, _exit, _library, _native, _process, _watch
+from cachalot import _arguments, _drain, _exit, _library, _native, _process, _watch
 from cachalot._arguments import Address, Duration, Path, Text
-from cachalot._call import PAUSE_MAX, SIGNALS_EVERY_MS, Attempt, Grant, Grantor, Request
+from cachalot._call import SIGNALS_EVERY_MS, Attempt, Grant, Grantor, Request
 from cachalot._client import AsyncClient, Client, connect
 from cachalot._clock import Clock
 from cachalot._election import AsyncElection, Election, Leader
@@ -46,6 +46,7 @@ from cachalot._errors import (
     Unavailable,
 )
 from cachalot._locker import Locker, current_lock
+from cachalot._member_drain import MemberDrain
 from cachalot._results import Event, Holder, LockState, MemberInfo, Waiter
 from cachalot._signal import Signal
 
@@ -184,7 +185,7 @@ class Member(Locker):
                 if clock.read() >= seconds:
                     raise self._with_warnings(error) from None
             if yields:
-                sys.modules["gevent"].sleep(PAUSE_MAX)
+                sys.modules["gevent"].sleep(_drain.LOOK_INTERVAL)
 
     def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> Election:
         """The election `name`, in which this is the candidate `label`."""
@@ -194,16 +195,24 @@ class Member(Locker):
         """Asks the leader whether `token` holds `key`. Raises LockLost if not.
         The uses of one cached grant are not told apart."""
         token = _arguments.to_token(token)
-        status = _library.C.cachalot_member_verify(
-            self._open(), _arguments.to_bytes(key), token
-        )
-        _library.check(status, lost=True)
+        handle, name = self._open(), _arguments.to_bytes(key)
+        _native.ask(self._life, lambda: _library.C.cachalot_member_verify(handle, name, token))
+
+    def drain(self, timeout: Duration) -> list[str]:
+        """As Client.drain(), but it ends with shutdown(). So after the timeout, a lock outside a
+        block is kept until its release or the end of its validity."""
+        return self._new_drain(timeout).wait()
+
+    async def drain_async(self, timeout: Duration) -> list[str]:
+        """drain() without blocking the event loop."""
+        _watch.running_loop()
+        return await self._new_drain(timeout).wait_async()
 
     def leave(self) -> None:
-        """Releases all locks and leaves the cluster. Then only close() is of
-        use. It first tells other threads that are within a block, and waits for
-        the end of each block or of its lock's validity. A block that takes longer,
-        or that the caller is in, keeps its lock, and the member leaves after it."""
+        """Leaves the cluster. Then only close() is of use. It first tells each
+        holder to stop, and waits for the release of its lock or the end of its
+        validity, so release your own locks first. A block that takes longer, or
+        that the caller is in, keeps its lock, and the member leaves after it."""
         self._end(gives_up_place=True)
 
     def shutdown(self) -> None:
@@ -214,22 +223,23 @@ class Member(Locker):
     def close(self) -> None:
         """Ends it. Without leave(), others get its locks when its session
         ends. An open block is told to stop, and keeps its lock until it ends."""
-        _library.this_thread.closes = True
-        try:
-            self._life.close()
-        finally:
-            _library.this_thread.closes = False
+        self._life.close()
 
     @property
     def _is_open(self) -> bool:
         return self._life.handle is not None
 
+    @property
+    def _is_ending(self) -> bool:
+        return self._life.is_ending or self._life.is_draining or not self._is_open
+
+    def _new_drain(self, timeout: Duration) -> MemberDrain:
+        return MemberDrain(self._life, _drain.to_timeout(timeout), self.shutdown)
+
     def _attempt(self, request: Request, watch: Optional[_watch.Watch]) -> Attempt:
         if request.hold_ms:
             raise Error("hold_at_least needs cachalot.connect(); a member's locks end with it")
-        if request.on_loss is not None:
-            raise Error("on_loss needs cachalot.connect(); with a member, check `remaining`")
-        return _native.MemberAttempt(self, request, watch)
+        return _native.MemberAttempt(self, request)
 
     def _end(self, *, gives_up_place: bool) -> None:
         if self._life.leaves_later:
@@ -395,8 +405,8 @@ class Lock:
 
     @property
     def lost(self) -> Signal:
-        """An event that is set when the lock is lost or its client is closed, but not by a
-        release. Use `held.lost.wait(timeout)`, or `await held.lost`. Only for a Client."""
+        """An event that is set when the lock is lost or its client or member ends, but not by a
+        release. Use `held.lost.wait(timeout)`, or `await held.lost`."""
         return self._handle.lost()
 
     def value(self, key: Optional[Text] = None) -> bytes:

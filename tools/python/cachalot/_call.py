@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import abc
 import contextlib
-import sys
 from typing import (
     Any, Callable, Coroutine, Generator, Iterable, Mapping, Optional, Protocol, TypeVar, Union,
 )
@@ -12,12 +11,15 @@ from typing import (
 import cachalot
 from cachalot import _arguments, _losses, _unpatched, _watch
 from cachalot._arguments import Duration, Text
+from cachalot._clock import Clock
+from cachalot._danger import Validity
 from cachalot._errors import Cancelled, Deadlock, Error
-from cachalot._future import CancelEvent, is_plain_event
+from cachalot._future import CancelEvent, Future, is_plain_event
 from cachalot._library import logger
 from cachalot._signal import Signal
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
+from cachalot._wire import Reply
 
 T = TypeVar("T")
 
@@ -25,9 +27,6 @@ T = TypeVar("T")
 SIGNALS_EVERY_MS = 100
 # Nothing wakes a greenlet that a child of fork() has inherited.
 _IDLE_POLL_MS = 60_000
-# An event loop must not block in C. It polls, with pauses between these, in seconds.
-PAUSE_MIN = 0.0005
-PAUSE_MAX = 0.02
 
 
 def check_cancel(cancel: Optional[CancelEvent]) -> None:
@@ -139,6 +138,18 @@ class Request:
                 )
 
 
+class TermKeeper(Protocol):
+    """A client's driver or a member's life, as a term of lead() sees it."""
+
+    clock: Clock
+    # By the Validity of each running term: what tells that term of a danger.
+    terms: dict[Any, Callable[[], object]]
+
+    def wait(self, future: Future, seconds: float) -> Optional[Reply]: ...
+
+    async def wait_async(self, future: Future, seconds: float) -> Optional[Reply]: ...
+
+
 class Grant(abc.ABC):
     """What a Lock stands on. The lock is released when this object is dropped."""
 
@@ -186,8 +197,17 @@ class Grant(abc.ABC):
     def leave_block(self) -> None:
         ...
 
+    @abc.abstractmethod
     def lost(self) -> Signal:
-        raise Error("`lost` needs cachalot.connect(); with a member, check `remaining`")
+        ...
+
+    @abc.abstractmethod
+    def tenure(self) -> tuple[Validity, TermKeeper]:
+        """For a term of lead()."""
+
+    @abc.abstractmethod
+    def resign(self) -> Future:
+        """Ends the block and releases the lock, also if it is lost or its grantor has ended."""
 
     def await_loss_log(self) -> None:
         """Waits briefly until the loss is in the log."""
@@ -217,36 +237,26 @@ class Grant(abc.ABC):
 class Attempt(abc.ABC):
     """A request for a lock. It is sent by the first poll()."""
 
-    # Whether poll() lets other greenlets run while it waits.
-    yields = False
-    _pause = PAUSE_MIN
-
     @abc.abstractmethod
     def poll(self, timeout_ms: int) -> Optional[Grant]:
-        ...
+        """It lets other greenlets run while it waits."""
 
     @abc.abstractmethod
     def abandon(self) -> None:
         """Withdraws the request or releases the lock at once, because a traceback may keep
         this object for long."""
 
+    @abc.abstractmethod
     def later_poll_ms(self) -> int:
         """The timeout of each poll() after the first."""
-        return SIGNALS_EVERY_MS
 
     def waits_for_this_thread(self) -> bool:
         """Whether only the end of a block that this thread has entered can end the wait."""
         return False
 
-    def next_pause(self) -> float:
-        pause, self._pause = self._pause, min(2 * self._pause, PAUSE_MAX)
-        return pause
-
+    @abc.abstractmethod
     async def pause(self) -> None:
         """Waits until it is worth polling again."""
-        import asyncio
-
-        await asyncio.sleep(self.next_pause())
 
 
 class Grantor(Protocol):
@@ -270,14 +280,11 @@ class Call:
         self._attempt: Attempt = cluster._attempt(request, self._watch)
 
     def wait(self) -> cachalot.Lock:
-        polls = not self._attempt.yields and _watch.uses_gevent()
         try:
-            if (held := self._poll(0 if polls else SIGNALS_EVERY_MS)) is None:
+            if (held := self._poll(SIGNALS_EVERY_MS)) is None:
                 self._check_event_loop()
             while held is None:
-                if polls:
-                    sys.modules["gevent"].sleep(self._attempt.next_pause())
-                held = self._poll(0 if polls else self._attempt.later_poll_ms())
+                held = self._poll(self._attempt.later_poll_ms())
             return held
         except BaseException:
             self._attempt.abandon()

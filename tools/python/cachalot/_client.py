@@ -13,7 +13,7 @@ import cachalot
 from cachalot import _arguments, _driver, _queries, _transport, _watch
 from cachalot._arguments import Address, Duration, Path, Text
 from cachalot._call import Acquisition, Call, Request
-from cachalot._drain import Drain
+from cachalot._drain import ClientDrain, Drain, to_timeout
 from cachalot._driver import Driver
 from cachalot._election import AsyncElection, Election
 from cachalot._errors import Error, NotGrantedInTime, Unavailable
@@ -266,20 +266,22 @@ class Client(Locker):
     def _is_open(self) -> bool:
         return not self._is_closed
 
+    @property
+    def _is_ending(self) -> bool:
+        return self._is_closed or self._is_draining
+
     def _begin_close(self) -> Optional[Driver]:
         self._is_closed = True
         driver = self._drivers.get(os.getpid())
         return driver if driver is not None and driver.end is None else None
 
     def _begin_drain(self, timeout: Duration) -> Optional[Drain]:
-        seconds = _arguments.to_seconds(timeout)
-        if not seconds >= 0:
-            raise ValueError(f"{timeout} is not a time in seconds")
+        seconds = to_timeout(timeout)
         self._is_draining = True
         if (driver := self._drivers.get(os.getpid())) is None:
             self._is_closed = True
             return None
-        return Drain(driver, seconds, self._begin_close)
+        return ClientDrain(driver, seconds, self._begin_close)
 
     def _new_driver(self) -> Driver:
         return Driver(self._settings.make_agents(), self._settings.timeout)

@@ -3,7 +3,7 @@ return before the validity ends. Only the driver's thread uses it."""
 
 from __future__ import annotations
 
-from typing import Callable
+from typing import Callable, Protocol
 
 from cachalot import _losses
 from cachalot._chooser import Handler
@@ -16,7 +16,17 @@ from cachalot._wire import Reply
 RunningTerms = dict[Lease, Callable[[], object]]
 
 
-def danger_at(lease: Lease) -> float:
+class Validity(Protocol):
+    """The last confirmation of a lock, which a revocation or a close does not shorten."""
+
+    @property
+    def valid_until(self) -> float: ...
+
+    @property
+    def confirmed_for(self) -> float: ...
+
+
+def danger_at(lease: Validity) -> float:
     return lease.valid_until - lease.confirmed_for / 3
 
 

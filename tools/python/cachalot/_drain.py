@@ -1,7 +1,8 @@
-"""Client.drain(): refuses new work, and closes the client after the last release."""
+"""drain(): refuses new work, and closes the client or member after the last release."""
 
 from __future__ import annotations
 
+import abc
 import contextlib
 import functools
 import sys
@@ -9,6 +10,7 @@ import threading
 from typing import Callable, Iterable, Iterator, Optional
 
 from cachalot import _losses, _unpatched, _watch
+from cachalot._arguments import Duration, to_seconds
 from cachalot._calls import Call
 from cachalot._clock import Clock
 from cachalot._driver import CLOSE_PATIENCE, Driver
@@ -18,11 +20,18 @@ from cachalot._library import logger
 from cachalot._timers import NEVER
 from cachalot._wire import OK, read_text
 
-_LOOK_INTERVAL = 0.02
+LOOK_INTERVAL = 0.02
 # For how long after the timeout the caller waits for the driver's thread.
 _DRIVER_PATIENCE = 1.0
 # A release that it has awaited for so long is logged.
 _RELEASE_PATIENCE = 2.0
+
+
+def to_timeout(timeout: Duration) -> float:
+    seconds = to_seconds(timeout)
+    if not seconds >= 0:
+        raise ValueError(f"{timeout} is not a time in seconds")
+    return seconds
 
 
 def _is_in_the_hub() -> bool:
@@ -37,28 +46,20 @@ def _name_keys(calls: Iterable[Call]) -> str:
     return _losses.name_all(sorted({read_text(call.body, "key") for call in calls}))
 
 
-class Drain:
-    """One call of drain(). The caller keeps the time, and the driver's thread decides."""
+class Drain(abc.ABC):
+    """One call of drain(). The caller keeps the time."""
 
-    def __init__(self, driver: Driver, timeout: float, on_close: Callable[[], object]) -> None:
-        self._driver = driver
+    def __init__(self, timeout: float) -> None:
         self._timeout = timeout
-        self._on_close = on_close
         self._clock = Clock()
-        self._decided = Future()
-        self._closed = Future()
-        self._is_looking = False
+        # Of the locks that are still held at the end.
         self._keys: list[str] = []
-        # The releases that it has seen open, and from when each is to be logged.
-        self._releases: dict[Call, float] = {}
         # Only the caller's own blocks are left, and they cannot end before the call does.
         self._waits_for_caller = False
-        driver.is_draining = True
-        driver.post(self._end_waits)
 
     def wait(self) -> list[str]:
         if _is_in_the_hub():
-            self._name(self._held())
+            self._keys = self._held_keys()
             return self._go_on_without_caller()
         for future, seconds in self._waits(threading.get_ident()):
             future.wait(seconds)
@@ -68,6 +69,59 @@ class Drain:
         for future, seconds in self._waits(None):
             await future.wait_async(seconds)
         return self._report()
+
+    @abc.abstractmethod
+    def _waits(self, caller: Optional[int]) -> Iterator[tuple[Future, float]]:
+        """What the thread `caller`, or a task, has to wait for, and for how long at most."""
+
+    @abc.abstractmethod
+    def _held_keys(self) -> list[str]: ...
+
+    @abc.abstractmethod
+    def _continued(self, timeout: float) -> Drain: ...
+
+    def _go_on_without_caller(self) -> list[str]:
+        rest = self._continued(self._timeout - self._clock.read())
+        with contextlib.suppress(RuntimeError):  # The process exits.
+            _unpatched.start_thread(rest.wait, ())
+        if self._keys:
+            logger.warning(
+                "drain() returns before the release of %s, because the holder cannot go on during "
+                "this call; call drain() in another thread to wait for it",
+                _losses.name_all(self._keys),
+            )
+        return self._keys
+
+    def _report(self) -> list[str]:
+        if self._keys:
+            logger.warning(
+                "drain() has timed out and told the holders to stop; these locks stay held until "
+                "their holders release them or the process ends: %s",
+                _losses.name_all(self._keys),
+            )
+        return self._keys
+
+
+class ClientDrain(Drain):
+    """The driver's thread decides."""
+
+    def __init__(self, driver: Driver, timeout: float, on_close: Callable[[], object]) -> None:
+        super().__init__(timeout)
+        self._driver = driver
+        self._on_close = on_close
+        self._decided = Future()
+        self._closed = Future()
+        self._is_looking = False
+        # The releases that it has seen open, and from when each is to be logged.
+        self._releases: dict[Call, float] = {}
+        driver.is_draining = True
+        driver.post(self._end_waits)
+
+    def _held_keys(self) -> list[str]:
+        return sorted({_losses.key_of(lease) for lease in self._held()})
+
+    def _continued(self, timeout: float) -> Drain:
+        return ClientDrain(self._driver, timeout, self._on_close)
 
     def _waits(self, caller: Optional[int]) -> Iterator[tuple[Future, float]]:
         driver = self._driver
@@ -83,7 +137,7 @@ class Drain:
                 driver.post(functools.partial(self._look, caller, left))
             if left < -_DRIVER_PATIENCE:
                 return self._name(self._held())
-            yield self._decided, _LOOK_INTERVAL
+            yield self._decided, LOOK_INTERVAL
         if not self._keys:
             yield self._closed, max(0, min(self._timeout - self._clock.read(), CLOSE_PATIENCE))
 
@@ -133,18 +187,6 @@ class Drain:
         hold_ends = (timer[0] for timer in holder.leases.postponed.values() if timer)
         return holder.awaits_releases or min(hold_ends, default=NEVER) < holder.timers.now + left
 
-    def _go_on_without_caller(self) -> list[str]:
-        rest = Drain(self._driver, self._timeout - self._clock.read(), self._on_close)
-        with contextlib.suppress(RuntimeError):  # The process exits.
-            _unpatched.start_thread(rest.wait, ())
-        if self._keys:
-            logger.warning(
-                "drain() returns before the release of %s, because the holder cannot go on during "
-                "this call; call drain() in another thread to wait for it",
-                _losses.name_all(self._keys),
-            )
-        return self._keys
-
     def _report(self) -> list[str]:
         self._on_close()
         self._driver.given_up = still_open = set(self._driver.holder.calls.open.copy())
@@ -155,10 +197,4 @@ class Drain:
                 "%s; others may have to wait for the end of the lease",
                 unconfirmed,
             )
-        if self._keys:
-            logger.warning(
-                "drain() has timed out and closed the client; these locks stay held until their "
-                "holders release them or the process ends: %s",
-                _losses.name_all(self._keys),
-            )
-        return self._keys
+        return super()._report()

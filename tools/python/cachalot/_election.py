@@ -13,9 +13,9 @@ from cachalot._arguments import Duration, Text, to_value
 from cachalot._call import Acquisition
 from cachalot._errors import Error
 from cachalot._future import CancelEvent
-from cachalot._grant import ELECTION_PREFIX
 from cachalot._locker import Locker, takes_the_options_of
 from cachalot._results import LockState
+from cachalot._scope import ELECTION_PREFIX
 from cachalot._term import OnOverrun
 
 if TYPE_CHECKING:
@@ -82,8 +82,6 @@ class _Candidate:
         ttl: Optional[Duration],
         on_overrun: Optional[OnOverrun],
     ) -> _lead.Candidacy:
-        if not isinstance(self._cluster, _lead.Drainable):
-            raise Error("a Member cannot lead(); use the election of cachalot.connect()")
         ttl = self._ttl if ttl is None else ttl
         return _lead.Candidacy(self._cluster, self.key, self._label, ttl, shutdown, on_overrun)
 

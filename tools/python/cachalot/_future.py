@@ -33,11 +33,14 @@ class Future:
         self._gate.acquire()
 
     def set(self, reply: Reply) -> None:
-        """For the driver's thread. The first reply counts."""
+        """The first reply counts. Only threads that set the same reply may race."""
         if self.reply is not None:
             return
         self.reply = reply
-        self._gate.release()
+        try:
+            self._gate.release()
+        except RuntimeError:
+            return
         if self._wake is not None:
             self._wake()
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import itertools
 import threading
 import weakref
 from typing import Callable, Iterator, Optional
@@ -26,7 +25,6 @@ from cachalot._wire import DRAINING, Json, Reply, read_bytes, read_text, text_fi
 
 _HEIR_BYTES_MAX = 64
 _TTL_MAX = 24 * 3600
-ELECTION_PREFIX = "election/"
 
 
 def _body_of(reply: Reply) -> Json:
@@ -91,8 +89,8 @@ def _borrow(loan: _loan.Loan) -> bool:
     return not _watch.uses_gevent() and loan.borrow()
 
 
-# The claim of an acquire, the blocks around it, and the locks in its `holding`.
-_Origin = tuple[Json, Optional[_scope.Scope], list["weakref.ref[Grant]"]]
+# The claim of an acquire, and where it comes from.
+_Origin = tuple[Json, _scope.Origin]
 
 
 class _Job:
@@ -140,18 +138,14 @@ class _Job:
         return None if (acquisition := self.acquisition) is None else acquisition.lease
 
     def admit(self) -> bool:
-        """Whether a drain serves it, because it comes from a holder. A campaign is new work."""
-        claim, scope, named = self.origin
-        if not self.is_admitted and not read_text(claim, "key").startswith(ELECTION_PREFIX):
-            grants = (each() for each in itertools.chain(named, scope.grants() if scope else ()))
-            if any(map(self._is_held, grants)):
-                self.is_admitted = True
+        """Whether a drain serves it, because it comes from a holder."""
+        claim, origin = self.origin
+        if not self.is_admitted and origin.is_holder(read_text(claim, "key"), self._is_own):
+            self.is_admitted = True
         return self.is_admitted
 
-    def _is_held(self, grant: Optional[Grant]) -> bool:
-        if not isinstance(grant, ClientGrant) or grant._driver is not self.driver:
-            return False
-        return grant.remaining() > 0
+    def _is_own(self, grant: Grant) -> bool:
+        return isinstance(grant, ClientGrant) and grant._driver is self.driver
 
     def refuse(self) -> None:
         self.granted.set(DRAINING)
@@ -183,8 +177,6 @@ class _Backstop(weakref.ref):  # type: ignore[type-arg]
 
 
 class ClientAttempt(Attempt):
-    yields = True
-
     def __init__(self, driver: Driver, request: Request, watch: Optional[_watch.Watch]) -> None:
         self._request = request
         self._terms = Terms(
@@ -196,10 +188,7 @@ class ClientAttempt(Attempt):
         if self._terms.hold_at_least > _TTL_MAX:
             raise Error("hold_at_least must be at most 24h")
         self._claim = _to_claim(request, driver.default_owner)
-        self._origin: _Origin = self._claim, None, []
-        if request.ticket is None:
-            named = [weakref.ref(held._handle) for held in request.held_locks]
-            self._origin = self._claim, _scope.innermost.get(), named
+        self._origin: _Origin = self._claim, _scope.Origin.of(request)
         self._driver = driver
         self._watch = watch
         self._owner: Optional[_Owner] = None
@@ -356,6 +345,9 @@ class ClientGrant(Grant):
             signals.add(weakref.ref(new, signals.discard))
         assert job.lost is not None
         return job.lost
+
+    def tenure(self) -> tuple[Lease, Driver]:
+        return self._lease, self._driver
 
     def await_loss_log(self) -> None:
         if self._loss == CLOSING:

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import threading
-from typing import TYPE_CHECKING, Any, Callable, Optional, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, Any, Callable, Optional
 
 import cachalot
-from cachalot._arguments import Duration, Text
-from cachalot._call import Acquisition, check_callback
+from cachalot._arguments import Duration
+from cachalot._call import check_callback
 from cachalot._driver import CLOSE_PATIENCE
 from cachalot._errors import Cancelled, Closed, Error, NotGrantedInTime, OutcomeUnknown, Unavailable
 from cachalot._library import logger
-from cachalot._locker import check_result
+from cachalot._locker import Locker, check_result
 from cachalot._signal import Signal
 from cachalot._term import OnOverrun, Term
 
@@ -21,19 +21,6 @@ if TYPE_CHECKING:
 Work = Callable[["cachalot.Lock", threading.Event], object]
 
 RETRY_PAUSE = 0.5
-
-
-@runtime_checkable
-class Drainable(Protocol):
-    """What lead() needs of a Client. A Member lacks it."""
-
-    _is_closed: bool
-    _is_draining: bool
-
-    @property
-    def lock(self) -> Callable[..., cachalot.Lock]: ...
-
-    def lock_async(self, key: Text, ttl: Duration = 30, **options: Any) -> Acquisition: ...
 
 
 def _is_outage(error: Optional[BaseException]) -> bool:
@@ -52,7 +39,7 @@ class Candidacy:
 
     def __init__(
         self,
-        client: Drainable,
+        client: Locker,
         key: str,
         label: str,
         ttl: Duration,
@@ -64,9 +51,7 @@ class Candidacy:
         self.client = client
         self.key = key
         # Only is_set() is called: a signal handler's set() would deadlock within a wait().
-        self.ended = Signal(
-            lambda: client._is_closed or client._is_draining or bool(shutdown and shutdown.is_set())
-        )
+        self.ended = Signal(lambda: client._is_ending or bool(shutdown and shutdown.is_set()))
         self.options: dict[str, Any] = {"ttl": ttl, "owner": label or None, "cancel": self.ended}
         self._on_overrun = on_overrun
 

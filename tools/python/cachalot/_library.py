@@ -5,10 +5,9 @@ from __future__ import annotations
 import ctypes
 import logging
 import os
-import threading
 from ctypes import POINTER, c_char_p, c_int, c_int32, c_int64, c_size_t
 from ctypes import c_uint32, c_uint64, c_void_p
-from typing import Any, Dict, Optional, Type
+from typing import Any, Dict, Type
 
 from cachalot._errors import (
     AlreadyHeld,
@@ -22,11 +21,8 @@ from cachalot._errors import (
 )
 
 SONAME = "libcachalot.so.0"
-LOST = 2  # CACHALOT_LOST
 
 logger = logging.getLogger("cachalot")
-
-ON_CHANGE = ctypes.CFUNCTYPE(None, c_void_p, c_int, c_char_p)
 
 _ERRORS: Dict[int, Type[Error]] = {
     1: Cancelled,
@@ -63,8 +59,6 @@ class Call(_Handle):
 
 class LockHandle(_Handle):
     _destroy = "cachalot_lock_destroy"
-    # Lives until nobody can call it.
-    on_change: Optional[object] = None
 
 
 class MemberHandle(_Handle):
@@ -74,34 +68,14 @@ class MemberHandle(_Handle):
     # Also with a data directory, as leave() has asked.
     gives_up_place = False
 
-    def _end_here(self) -> None:
+    def end(self) -> None:
         if self.leaves and self.value is not None:
             if self.gives_up_place:
                 C.cachalot_member_leave(self)
             C.cachalot_member_shutdown(self)
         super().end()
 
-    # Its own thread cannot end it, and may be the one that collects garbage:
-    # during a callback, of which Python knows no more than that it did not
-    # start this thread.
-    def end(self) -> None:
-        if getattr(this_thread, "closes", False) or _is_of_python():
-            self._end_here()
-        else:
-            threading.Thread(target=self._end_here).start()
-
     __del__ = end
-
-
-# `closes`: a program ends a member, which it never does on the member's thread.
-this_thread = threading.local()
-
-
-def _is_of_python() -> bool:
-    # threading.enumerate() takes a lock, which this thread may have.
-    thread = threading._active.get(threading.get_ident())  # type: ignore
-    foreign = threading._DummyThread  # type: ignore
-    return thread is not None and not isinstance(thread, foreign)
 
 
 class _Options(ctypes.Structure):
@@ -148,7 +122,7 @@ class LockOptions(_Options):
         ("wait_ms", c_int64),
         ("owner", c_char_p),
         ("renew", c_int32),
-        ("on_change", ON_CHANGE),
+        ("on_change", c_void_p),
         ("context", c_void_p),
         ("mode", c_char_p),
         ("permits", c_uint32),
@@ -200,6 +174,10 @@ _FUNCTIONS = {
     "cachalot_lock_renew": (c_int, [c_void_p, c_int64]),
     "cachalot_lock_release": (c_int, [c_void_p]),
     "cachalot_lock_destroy": (None, [c_void_p]),
+    "cachalot_queue_create": (c_void_p, []),
+    "cachalot_queue_add_call": (None, [c_void_p, c_void_p, c_uint64]),
+    "cachalot_queue_add_lock": (None, [c_void_p, c_void_p, c_uint64]),
+    "cachalot_queue_take": (c_uint64, [c_void_p, c_int64]),
 }
 
 

@@ -69,6 +69,11 @@ class Locker:
     def _is_open(self) -> bool:
         raise NotImplementedError
 
+    @property
+    def _is_ending(self) -> bool:
+        """Whether it is closed or drains."""
+        raise NotImplementedError
+
     def _attempt(self, request: Request, watch: Optional[_watch.Watch]) -> Attempt:
         raise NotImplementedError
 
@@ -126,7 +131,7 @@ class Locker:
         hold_at_most: the lock expires so long after its grant, even if its holder
             hangs. Not below `ttl`. Only for a Client.
         on_loss: is called with the Lock, once and in a thread or greenlet of its
-            own, when Lock.lost is set. Only for a Client.
+            own, when Lock.lost is set.
 
         Raises NotGrantedInTime, AlreadyHeld, Cancelled, Deadlock, Unavailable,
         OutcomeUnknown, or another Error.

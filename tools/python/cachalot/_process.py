@@ -9,13 +9,21 @@ import os
 import sys
 import threading
 import weakref
-from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Protocol, Tuple
+from typing import (
+    TYPE_CHECKING, Any, Callable, Dict, Iterable, List, NamedTuple, Optional, Protocol, Tuple,
+)
 
 from cachalot import _watch
 from cachalot._arguments import Text
 from cachalot._clock import Clock
+from cachalot._future import Future
 from cachalot._library import C, MemberHandle, logger
+from cachalot._wire import Reply
 
+if TYPE_CHECKING:
+    from cachalot._native import MemberAttempt, MemberGrant
+
+_THREAD = "cachalot-log"
 _LOG_INTERVAL = 0.1  # seconds
 _BLOCK_POLL_INTERVAL = 0.005
 
@@ -56,6 +64,13 @@ class Life:
         self.pid = os.getpid()
         # By the id() of the grant.
         self.blocks: Dict[int, Block] = {}
+        self.clock = Clock()
+        # Without a WeakSet, which another thread cannot change while it is read.
+        self.grants: set[weakref.ref[MemberGrant]] = set()
+        self.attempts: set[weakref.ref[MemberAttempt]] = set()
+        # By the grants under which lead() runs its work: what tells that term of a danger.
+        self.terms: dict[Any, Callable[[], object]] = {}
+        self.is_draining = False
         # Its holders have been told to stop.
         self.is_ending = False
         # It was asked to leave while a block was open, and does so after the last one.
@@ -68,6 +83,34 @@ class Life:
         # The exit closes every member. After that, gevent's locks may no longer work.
         if self.handle is not None:
             self.pass_log_on()
+
+    def wait(self, future: Future, seconds: float) -> Optional[Reply]:
+        return future.wait(seconds)
+
+    async def wait_async(self, future: Future, seconds: float) -> Optional[Reply]:
+        return await future.wait_async(seconds)
+
+    def held(self) -> list[MemberGrant]:
+        """The locks that are valid, and those of running terms."""
+        grants = filter(None, (each() for each in self.grants.copy()))
+        return [each for each in grants if each.remaining() > 0 or each in self.terms]
+
+    def _valid_grants(self) -> list[MemberGrant]:
+        """Also those whose holders have been told to stop."""
+        return [it for each in self.grants.copy() if (it := each()) is not None and it.is_valid()]
+
+    def has_admitted_attempts(self) -> bool:
+        return any((it := each()) is not None and it.admit() for each in self.attempts.copy())
+
+    def wake_all(self) -> None:
+        """Lets each wait and each holder look at the member's state."""
+        for reference in [*self.attempts.copy(), *self.grants.copy()]:
+            if (listener := reference()) is not None:  # type: ignore[operator]
+                listener.on_news()
+
+    def tell_holders(self) -> None:
+        self.is_ending = True
+        self.wake_all()
 
     def pass_log_on(self) -> None:
         records: List[Tuple[int, str, str]] = []
@@ -91,11 +134,12 @@ class Life:
         if handle is not None:
             handle.leaves = self.leaves_later = leaves_later
             self._tell(self.blocks.copy().values())
+            self.wake_all()
 
     def end_blocks(self) -> bool:
         """Tells the blocks of others than the caller, and waits for them for as long as their locks
         are valid now. False: one is still open, or the caller's is, and the member is closed."""
-        self.is_ending = True
+        self.tell_holders()
         clock, caller = Clock(), (threading.get_ident(), _watch.current_task_or_greenlet())
         blocks = self.blocks.copy()
         others = {key: each for key, each in blocks.items() if (each.thread, each.task) != caller}
@@ -124,8 +168,16 @@ class Life:
                 block.watch.on_loss()
 
     def end_at_exit(self) -> None:
-        # A daemon thread works on until the process ends, so its lock must not pass on yet.
-        is_in_use = {each.thread for each in self.blocks.copy().values()} - {threading.get_ident()}
+        # A daemon thread works on until the process ends, so no lock may pass on yet.
+        held = self._valid_grants()
+        caller = threading.current_thread()
+        is_in_use = bool(held) and (
+            any(each.thread != caller.ident for each in self.blocks.copy().values())
+            or any(each is not caller and each.name != _THREAD for each in threading.enumerate())
+        )
+        while held and not is_in_use:
+            held.pop()._handle.end()
+        held.clear()
         # No member may outlive the interpreter.
         while self.blocks:
             if (member := self.blocks.popitem()[1].member) is not None and is_in_use:
@@ -156,7 +208,7 @@ class _Process:
             if self._has_thread:
                 return
             self._has_thread = True
-        threading.Thread(target=self._pass_logs_on, name="cachalot-log", daemon=True).start()
+        threading.Thread(target=self._pass_logs_on, name=_THREAD, daemon=True).start()
 
     def add_guest(self, guest: Guest) -> None:
         is_first = not self._guests

@@ -6,10 +6,13 @@ A task, and a function of asyncio.to_thread(), inherit the blocks around their s
 from __future__ import annotations
 
 import contextvars
+import itertools
 import weakref
-from typing import Iterator, Optional
+from typing import Callable, Iterator, NamedTuple, Optional
 
-from cachalot._call import Grant
+from cachalot._call import Grant, Request
+
+ELECTION_PREFIX = "election/"
 
 
 class Scope:
@@ -43,3 +46,24 @@ def _skip_ended(scope: Optional[Scope]) -> Optional[Scope]:
 innermost: contextvars.ContextVar[Optional[Scope]] = contextvars.ContextVar(
     "cachalot.scope", default=None
 )
+
+
+class Origin(NamedTuple):
+    """The blocks around an acquire, and the locks in its `holding`."""
+
+    scope: Optional[Scope]
+    named: list[weakref.ref[Grant]]
+
+    @staticmethod
+    def of(request: Request) -> Origin:
+        if request.ticket is not None:
+            return Origin(None, [])
+        return Origin(innermost.get(), [weakref.ref(held._handle) for held in request.held_locks])
+
+    def is_holder(self, key: str, is_own: Callable[[Grant], bool]) -> bool:
+        """Whether a drain serves the acquire of `key`. A campaign is new work."""
+        references = itertools.chain(self.named, self.scope.grants() if self.scope else ())
+        return not key.startswith(ELECTION_PREFIX) and any(
+            (grant := each()) is not None and is_own(grant) and grant.remaining() > 0
+            for each in references
+        )

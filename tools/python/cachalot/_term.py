@@ -11,7 +11,6 @@ from cachalot import _unpatched
 from cachalot._aside import Aside
 from cachalot._danger import danger_at
 from cachalot._future import Future
-from cachalot._grant import ClientGrant
 from cachalot._kill_timer import KillTimer
 from cachalot._library import logger
 from cachalot._signal import Signal
@@ -28,9 +27,8 @@ _LOOK_INTERVAL = 0.05
 
 class Term:
     def __init__(self, held: cachalot.Lock, ended: Signal, on_overrun: Optional[OnOverrun]) -> None:
-        assert isinstance(held._handle, ClientGrant)
-        self._held, self._grant, self._lease = held, held._handle, held._handle._lease
-        self.driver = self._grant._driver
+        self._held, self._grant = held, held._handle
+        self._lease, self.driver = self._grant.tenure()
         # Set by end(): why the leadership was in danger or lost before, if it was.
         self.trouble: Optional[str] = None
         self._trouble: Optional[str] = None

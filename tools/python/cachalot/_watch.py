@@ -13,7 +13,7 @@ from typing import Any, Callable, Optional
 
 from cachalot import _pools
 from cachalot._errors import Error, LockLost
-from cachalot._library import LOST, logger
+from cachalot._library import logger
 
 # An event loop looks at a lock at least this often, in seconds. That of asyncio is also woken.
 _GREENLET_POLL_INTERVAL = 0.01
@@ -87,11 +87,6 @@ class Watch:
         self._wake_task: Optional[Callable[[], object]] = None
         self._stop_polling: Optional[Callable[[], object]] = None
         self._cancelled_task: Any = None
-
-    def on_change(self, context: object, belief: int, reason: bytes) -> None:
-        """Called on the member's thread."""
-        if belief == LOST:
-            self.on_loss()
 
     def on_loss(self) -> None:
         if (wake_task := self._wake_task) is not None:

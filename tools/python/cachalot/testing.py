@@ -15,7 +15,7 @@ from functools import partial
 from typing import Any, Optional
 
 from cachalot import AsyncClient, Client, Error, Member, _arguments, _losses, _watch
-from cachalot._arguments import Text
+from cachalot._arguments import Duration, Text
 from cachalot._call import Request
 from cachalot._chooser import Link, Peer
 from cachalot._client import Settings
@@ -98,6 +98,9 @@ class Cluster(Client, Member):
 
     async def __aenter__(self) -> AsyncCluster:
         return AsyncCluster(self)
+
+    async def drain_async(self, timeout: Duration) -> list[str]:
+        return await AsyncClient(self).drain(timeout)
 
     def leave(self) -> None:
         self.close()
