@@ -98,7 +98,7 @@ check("at a shutdown, a cancellation is no error, but any other is", async () =>
   await lead((stop) => stop.throwIfAborted());
   await lead((signal) => delay(LONG_MS, 0, { signal }));
   await lead((signal, cluster) => cluster.get("key", { signal }));
-  await lead((_, cluster) => cluster.acquire("step"));
+  await lead((_, cluster) => cluster.campaign("other", {}, never));
   await assert.rejects(lead(() => Promise.reject(error)), error);
 });
 

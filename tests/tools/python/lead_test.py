@@ -126,7 +126,7 @@ class WithDouble(unittest.TestCase):
         def work(held, stop):
             in_background(self.cluster.drain, PATIENCE_S)
             self.assertTrue(stop.wait(PATIENCE_S))
-            self.cluster.lock("step")
+            self.cluster.election("other").campaign()
             self.fail("the acquire was not refused")
 
         self.assertIsNone(self.lead(work).result(PATIENCE_S))
