@@ -25,6 +25,9 @@ constexpr size_t kOwnCallsMax = 2048;
 // An agent answers a listener after this, so that one on a dead connection
 // ends.
 constexpr absl::Duration kListenerWait = absl::Hours(1);
+constexpr char kDeferredText[] =
+    "this client has deferred the acquire so that no renewal is late; ask "
+    "for fewer locks at a time, or use longer leases";
 
 Answer ClientClosed() {
   return {.outcome = Outcome::kLeaving, .text = "this client is closed"};
@@ -248,6 +251,7 @@ bool LeaseHolder::AwaitsRenewal(const Call& call) const {
 }
 
 void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
+  deferred_.Remove(number);
   const FencingToken token = call.request.token();
   if (call.is<GrantRequest::Write>()) NoteUse(now, token, number);
   if (call.is<GrantRequest::Renew>()) {
@@ -277,12 +281,40 @@ void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
   }
   if (call.is<GrantRequest::Renew>())
     stalled_since_ = std::min(stalled_since_, now);
+  // The holder's own acquires are for anchors, which save renewals.
+  if (call.is<AcquireLock>() && !call.was_sent && !IsOwn(number) &&
+      !deferred_.Admit(now, MeasureLoad(), number)) {
+    return SetTimer(call_timers_, number, call.due, last);
+  }
+  SendCopy(now, *link, number, call);
+}
+
+void LeaseHolder::SendCopy(FastInstant now, const Link& link, RequestId number,
+                           Call& call) {
   ClientRequest request = call.Copy(now);
-  if (!call.is_foreign) Sign(*link, request);
+  if (!call.is_foreign) Sign(link, request);
   call.was_sent = true;
-  call.sent_as = pending_.Send(*link, std::move(request),
+  call.sent_as = pending_.Send(link, std::move(request),
                                {.number = number, .at = now}, out_);
-  SetTimer(call_timers_, number, call.due, last + options_.answer_margin);
+  SetTimer(call_timers_, number, call.due,
+           std::min(call.answer_by, call.give_up_at) + options_.answer_margin);
+}
+
+void LeaseHolder::SendDeferred(FastInstant now, const Link& link) {
+  while (const std::optional<RequestId> number =
+             deferred_.TakeNext(now, MeasureLoad())) {
+    Call& call = calls_.at(*number);
+    if (AwaitsRenewal(call)) {
+      SendCall(now, *number, call);
+    } else {
+      SendCopy(now, link, *number, call);
+    }
+  }
+}
+
+DeferredAcquires::Load LeaseHolder::MeasureLoad() const {
+  return {.renewing = pending_.renewing() + askers_.size(),
+          .ahead = pending_.acquires_ahead()};
 }
 
 // Only the numbers of writes keep a repeated one from overtaking a later one.
@@ -304,6 +336,7 @@ void LeaseHolder::OnCallDue(FastInstant now, RequestId number) {
     return SendCall(now, number, call);
   }
   Answer answer = {.outcome = Outcome::kUnavailable, .text = call.refusal};
+  if (deferred_.contains(number)) answer.text = kDeferredText;
   if (answer.text.empty() || chooser_.active() == nullptr) {
     answer.text = chooser_.active() == nullptr
                       ? chooser_.problem()
@@ -431,6 +464,7 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
     out_.answers.push_back({number, std::move(answer)});
   }
   if (IsOwn(number)) --own_calls_open_;
+  deferred_.Remove(number);
   if (number == searching_) {
     searching_ = RequestId();
     chooser_.ForgetPassed();
@@ -485,6 +519,7 @@ void LeaseHolder::OnReply(FastInstant now, LinkId link, AgentReply&& reply) {
   if (reply.id == AgentChooser::kGreetingId) {
     const size_t closes = out_.closes.size();
     const ClusterId cluster = chooser_.cluster();
+    if (link == link_) pending_.OnGreeting();
     chooser_.OnGreeting(now, link, reply, FindNeeds(now), out_);
     if (!cluster.IsNone() && cluster != chooser_.cluster())
       OnClusterChanged(now, cluster);
@@ -559,6 +594,10 @@ void LeaseHolder::FollowChooser(FastInstant now, size_t closes_before) {
     lease.ask_at = now;
     Review(now, lease);
   }
+  // Otherwise each move could end before it has reached the same last locks.
+  std::ranges::stable_sort(askers_, {}, [this](FencingToken token) {
+    return leases_.at(token).valid_until;
+  });
   std::vector<RequestId> open;
   for (const auto& [number, call] : calls_) {
     if (!call.awaits_confirmation()) open.push_back(number);
@@ -610,6 +649,7 @@ void LeaseHolder::OnTime(FastInstant now) {
     }
   }
   pending_.Flush(out_);
+  if (link != nullptr) SendDeferred(now, *link);
   const size_t closes = out_.closes.size();
   chooser_.OnTime(now, FindNeeds(now), out_);
   FollowChooser(now, closes);

@@ -16,6 +16,7 @@
 #include "engine/base/chunked_map.h"
 #include "engine/base/recycling_map.h"
 #include "engine/holder/agent_chooser.h"
+#include "engine/holder/deferred_acquires.h"
 #include "engine/holder/holder_call.h"
 #include "engine/holder/holder_output.h"
 #include "engine/holder/lease.h"
@@ -131,6 +132,10 @@ class LeaseHolder final : private LeaseSharing::Holder {
                      FastInstant until);
   void Sign(const Link& link, ClientRequest& request) const;
   void SendCall(FastInstant now, RequestId number, Call& call);
+  void SendCopy(FastInstant now, const Link& link, RequestId number,
+                Call& call);
+  void SendDeferred(FastInstant now, const Link& link);
+  DeferredAcquires::Load MeasureLoad() const;
   bool AwaitsRenewal(const Call& call) const;
   bool MayWrite(RequestId number, Call& call);
   void ResumeCall(FastInstant now, RequestId number);
@@ -200,6 +205,7 @@ class LeaseHolder final : private LeaseSharing::Holder {
 
   RecyclingMap<RequestId, Call> calls_;
   Timers call_timers_;
+  DeferredAcquires deferred_;  // none without a connection
   uint64_t own_calls_ = 0;
   size_t own_calls_open_ = 0;
   std::deque<OwedRelease> give_backs_;  // they wait for their turn

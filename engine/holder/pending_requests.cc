@@ -1,5 +1,6 @@
 #include "engine/holder/pending_requests.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace cachalot {
@@ -15,18 +16,23 @@ uint64_t PendingRequests::Send(const AgentChooser::Link& link,
     sent.kind = Sent::Kind::kAcquire;
     sent.ttl = acquire->lock.ttl;
     sent.key = acquire->lock.key;
+    ++acquires_sent_;
   } else if (const auto* const check = request.as<GrantRequest::Check>()) {
     batch_terms = &check->terms;
   } else if (const auto* const renew = request.as<GrantRequest::Renew>()) {
     sent.ttl = renew->terms.ttl;
     if (renew->shared == nullptr) {
       sent.kind = Sent::Kind::kRenewal;
+      sent.renewing = 1;
       batch_terms = &renew->terms;
     } else {
       sent.kind = Sent::Kind::kSharedRenewal;
       sent.renewal = renew->shared->number;
+      sent.renewing = renew->shared->attach.size();
     }
   }
+  renewing_ += sent.renewing;
+  sent.acquires = acquires_sent_;
   ++counts_[static_cast<size_t>(sent.purpose)];
   sent_.TryEmplace(id, std::move(sent));
   // The renewal of another process's lock does not bind it.
@@ -71,7 +77,11 @@ void PendingRequests::Flush(HolderOutput& out) {
 
 std::optional<PendingRequests::Sent> PendingRequests::Take(uint64_t id) {
   std::optional<Sent> sent = sent_.Take(id);
-  if (sent.has_value()) --counts_[static_cast<size_t>(sent->purpose)];
+  if (sent.has_value()) {
+    --counts_[static_cast<size_t>(sent->purpose)];
+    renewing_ -= sent->renewing;
+    acquires_passed_ = std::max(acquires_passed_, sent->acquires);
+  }
   return sent;
 }
 

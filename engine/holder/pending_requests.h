@@ -37,8 +37,10 @@ class PendingRequests {
     LinkId link;
     Kind kind = Kind::kOther;
     absl::Duration ttl;
-    std::string key;       // of an acquire
-    uint64_t renewal = 0;  // SharedRenewal::number
+    std::string key;        // of an acquire
+    uint64_t renewal = 0;   // SharedRenewal::number
+    size_t renewing = 0;    // the locks that a renewal lists
+    uint64_t acquires = 0;  // sent so far, with this request
   };
 
   // Fills in `sent`. Returns the id of the request.
@@ -53,12 +55,19 @@ class PendingRequests {
   std::optional<Sent> Take(uint64_t id);
   // The ids of the requests in a batch; empty if `id` names none.
   std::vector<uint64_t> TakeBatch(uint64_t id);
+  // The agent has answered a greeting.
+  void OnGreeting() { acquires_passed_ = acquires_sent_; }
   // No reply will come on this link.
   void Forget(LinkId link);
 
   size_t count(Purpose purpose) const {
     return counts_[static_cast<size_t>(purpose)];
   }
+  // The number of locks that the renewals list, alone or as attachments.
+  size_t renewing() const { return renewing_; }
+  // The number of acquires after the last request that was answered. An earlier
+  // one that has no answer waits for its lock, and delays no other request.
+  size_t acquires_ahead() const { return acquires_sent_ - acquires_passed_; }
 
  private:
   struct Batch {
@@ -73,6 +82,9 @@ class PendingRequests {
   uint64_t last_id_ = AgentChooser::kGreetingId;
   ChunkedMap<uint64_t, Sent> sent_;
   size_t counts_[3] = {};
+  size_t renewing_ = 0;
+  uint64_t acquires_sent_ = 0;
+  uint64_t acquires_passed_ = 0;
   std::map<uint64_t, Batch> batches_;
   Batch gathered_;
   ClientRequest gathered_request_;

@@ -949,6 +949,9 @@ mutants(
                 "retry_takes_another_permit",
             ],
         },
+        "//tests/engine/holder:holder_load_test": {
+            "//engine/holder:deferred_acquires.cc": ["acquires_crowd_out_renewals"],
+        },
         "//tests/engine/holder:lease_holder_test": {
             "//engine/holder:cluster_pin.cc": [
                 "holder_changes_its_cluster",
