@@ -17,7 +17,8 @@ _SIGNED = (*RENEWALS, "acquire", "release", "cancel", "detach", "value", "notice
 
 
 def judges_of(world):
-    return [each(world) for each in (Connections, Validity, Upkeep, Requests, Answers, Sharing)]
+    kinds = Connections, Validity, Upkeep, Requests, Answers, Load, Sharing
+    return [each(world) for each in kinds]
 
 
 def hooks_of(judges):
@@ -493,6 +494,44 @@ class Connections(Judge):
             link = next(iter(world.links.values()))
             listens = any(each.route == "notices" for each in link.open.values())
             expect(listens, "rule 5.3: no request for notices is open")
+
+
+class Load(Judge):
+    """New acquires delay no renewal for long."""
+
+    def __init__(self, world):
+        super().__init__(world)
+        # By link: the locks that its open renewals list; the ids of the new acquires after the last
+        # request that was answered; and when an acquire has last passed in spite of them.
+        self._renewing = collections.Counter()
+        self._ahead = collections.defaultdict(collections.deque)
+        self._passed_at = {}
+
+    def on_request(self, request):
+        link = request.link
+        renewing, ahead = self._renewing[link], self._ahead[link]
+        self._renewing[link] += self._count_renewed(request)
+        call = self.world.acquires.get(request.body.get("key"))
+        if request.route != "acquire" or call is None or call.copies != [request]:
+            return
+        if renewing >= 512 or len(ahead) >= 1024:
+            expect(
+                request.at >= self._passed_at.get(link, 0) + 1000 - _EXACT_MS,
+                f"rule 4.2: {request} follows {renewing} renewals and {len(ahead)} acquires",
+            )
+            self._passed_at[link] = request.at
+        ahead.append(request.id)
+
+    def on_response(self, request):
+        self._renewing[request.link] -= self._count_renewed(request)
+        ahead = self._ahead[request.link]
+        # The id of a hello need not rise.
+        while ahead and (ahead[0] <= request.id or request.route == "hello"):
+            ahead.popleft()
+
+    def _count_renewed(self, request):
+        body = request.body
+        return sum("ttl" in each for each in body.get("locks", ())) + len(body.get("attach", ()))
 
 
 class Sharing(Judge):

@@ -1,5 +1,7 @@
 """Sections 4, 5 and 8 of the contract, in virtual time. The judges watch each rule, too."""
 
+import math
+
 from tests.conformance.rules import MINUTE, SECOND, core_rule, expect, revocation_rule
 from tests.conformance.virtual_agent import RENEWALS
 from tests.conformance.virtual_table import ANCHOR
@@ -41,6 +43,7 @@ def waits_leave_room_for_renewals_and_releases(world):
     world.hold("held", MINUTE)
     world.table.busy.update(f"k{number}" for number in range(7100))
     keys = hold_many(world, 7100)
+    world.run(7 * SECOND)  # rule 4.2
     count = len(world.sent("acquire"))
     expect(6900 <= count <= 7001, f"{count} acquires are open")
     world.finish(world.call("release", "held"), "ok", within_ms=10)
@@ -48,6 +51,89 @@ def waits_leave_room_for_renewals_and_releases(world):
         world.call("release", key)
     world.run(100)
     expect(world.acquires[keys[-1]].copies, "a wait is held back although there is room")
+
+
+def take_greedily(world, duration_ms, wanted):
+    """Keeps 600 acquires open at a cluster that can renew 1,600 such locks alone. Returns how
+    many locks it has got."""
+    world.agents[0].capacity = 800
+    calls, keys, end = [], [], world.now + duration_ms
+    while world.now < end and len(keys) < wanted:
+        room = 600 - (len(calls) - len(keys))
+        calls += [world.acquire(f"k{len(calls) + n}", 8 * SECOND, None) for n in range(room)]
+        world.run(500)
+        keys = [call.key for call in calls if not call.is_open]
+        expect_usable(world, keys)
+    return len(keys)
+
+
+@core_rule("4.2", "many")
+def a_client_takes_no_more_locks_than_it_can_renew(world):
+    world.start(agents=1)
+    count = take_greedily(world, 16 * SECOND, math.inf)
+    expect(count >= 1200, f"it has only {count} locks")
+
+
+@core_rule("4.2", "shared-lease")
+def acquires_go_on_when_the_locks_are_attached(world):
+    world.start(agents=1)
+    world.agents[0].hello["scopes"] = ["k"]
+    count = take_greedily(world, 40 * SECOND, 3200)
+    expect(count >= 3200, f"it has only {count} locks")
+
+
+@core_rule("4.2", "many")
+def a_renewal_does_not_wait_behind_a_burst_of_acquires(world):
+    world.start(agents=1)
+    world.hold("short", 4 * SECOND)
+    world.agents[0].capacity = 1600
+    # The cluster needs longer for them than the lease lasts. None is granted, so none is renewed.
+    world.table.busy.update(f"k{number}" for number in range(6500))
+    keys = hold_many(world, 6500, wait_ms=0)
+    world.run(9 * SECOND)
+    expect_usable(world, ["short"])
+    outcomes = {world.acquires[key].outcome for key in keys}
+    expect(outcomes == {"held"}, f"the acquires got {outcomes}")
+
+
+@core_rule("4.2", "shared-lease")
+def a_deferred_acquire_gets_its_turn_or_a_true_refusal(world):
+    world.start(agents=1)
+    agent = world.agents[0]
+    agent.hello["scopes"] = ["k"]
+    keys = hold_many(world, 600, 50 * SECOND, "alone") + hold_many(world, 20, 58 * SECOND)
+    agent.stalled, agent.stall_ms = RENEWALS, MINUTE
+    world.run(13 * SECOND)
+    tries = [world.acquire(f"try{number}", 50 * SECOND, 0) for number in range(30)]
+    wait = world.acquire("wait", 50 * SECOND, None)
+    world.finish(tries[0], "ok", within_ms=10)
+    world.run(2 * SECOND)
+    expect(anchors_of(world), "the acquire of an anchor is deferred")
+    world.finish(tries[-1], "refused", within_ms=10 * SECOND)
+    expect(not tries[-1].copies and not world.sent("cancel"), "it has sent a refused acquire")
+    text = tries[-1].result["text"]
+    expect("deferred" in text, f"the error does not name its cause: {text}")
+    count = sum(call.outcome == "ok" for call in tries)
+    expect(count >= 5, f"only {count} acquires have had their turn in 10 s")
+    world.finish(wait, "ok", within_ms=3 * SECOND)
+    agent.heal()
+    world.run(100)
+    late = hold_many(world, 30, 50 * SECOND, "late")
+    expect_usable(world, keys + late)
+
+
+@core_rule("4.3", "many")
+def a_move_renews_the_most_urgent_locks_first_and_not_all_together(world):
+    keys = hold_many(world, 4500, 50 * SECOND)
+    urgent = hold_many(world, 100, 30 * SECOND, "urgent")
+    world.take_down(0)
+    at = world.await_request("renew-many").at
+    first = {lock["key"] for each in world.renewals(since=at) for lock, _ in each.locks()}
+    expect(len(first) < 4096 + 256, f"open renewals list {len(first)} locks")
+    expect(first.issuperset(urgent), "the locks with the earliest deadlines wait")
+    world.run(100)
+    expect(all(each.agent == 1 for each in world.table.grants.values()), "a lock has not moved")
+    expect_usable(world, keys + urgent)
 
 
 @core_rule("5.2")
@@ -567,10 +653,10 @@ def slow_down(world, round_trip_ms):
 def a_lock_that_awaits_its_attachment_is_renewed(world):
     world.start(agents=1)
     keys = share(world, ttl_ms=4 * SECOND)
-    slow_down(world, 700)
     began = world.now
-    # Their attachment takes five round trips, which is longer than their validity.
     keys += hold_many(world, 2100, 4 * SECOND, "k-late")
+    # Their attachment takes five round trips, which is longer than their validity.
+    slow_down(world, 700)
     world.run(1900)
     requests = world.renewals(since=began)
     named = {lock["token"] for each in requests for lock, _ in each.locks()}

@@ -1,5 +1,6 @@
 """An agent in virtual time. A rule or a history sets its attributes to make it fail."""
 
+import collections
 import itertools
 
 from tests.conformance.virtual_table import failure, ok, to_ms
@@ -8,8 +9,8 @@ RENEWALS = ("renew", "renew-many", "renew-shared", "check")
 # A full agent has room for all other routes.
 SHARED_OUT = ("acquire", "value", "lock", "revoke", "events")
 ROUTES = (*RENEWALS, *SHARED_OUT, "release", "cancel", "detach")
-# After this time an agent gives up a request that its cluster does not answer.
-_STALL_MS = 5000
+# A cluster with a capacity commits once in this time.
+_ROUND_MS = 500
 
 
 class VirtualAgent:
@@ -22,6 +23,11 @@ class VirtualAgent:
         self._notices, self._listener, self._polls = [], None, {}
         # The requests that wait for its cluster.
         self._held = {}
+        # After this time it gives up a request that its cluster does not answer.
+        self.stall_ms = 5000
+        # How many locks its cluster grants or renews in a second, in order. None: any number.
+        self.capacity = None
+        self._backlog, self._credit = collections.deque(), 0
         self.heal()
 
     def heal(self):
@@ -50,10 +56,27 @@ class VirtualAgent:
         self._answer_listener()
 
     def serve(self, request, respond):
+        if self.capacity is None or request.route not in ("acquire", *RENEWALS):
+            return self._answer(request, respond)
+        if not self._backlog:
+            self._world.later(_ROUND_MS - self._world.now % _ROUND_MS, self._commit)
+        self._backlog.append((request, respond))
+
+    def _commit(self):
+        """A request that exceeds the credit of this round leaves a debt for the next."""
+        self._credit = min(self._credit, 0) + self.capacity * _ROUND_MS / 1000
+        while self._backlog and self._credit > 0:
+            request, respond = self._backlog.popleft()
+            self._credit -= max(len(request.locks()), 1)
+            self._answer(request, respond)
+        if self._backlog:
+            self._world.later(_ROUND_MS, self._commit)
+
+    def _answer(self, request, respond):
         route, refusal = request.route, self.refusals.get(request.route)
         if route in self.stalled:
             self._held[request] = respond
-            return self._world.later(_STALL_MS, lambda: self._give_up(request))
+            return self._world.later(self.stall_ms, lambda: self._give_up(request))
         if refusal is not None:
             respond(*refusal)
             if refusal[0] != 504 or not self.applies_unknown:

@@ -26,7 +26,8 @@ async function stepsOfHandOffs(waiters) {
   let lock = await cluster.acquire("key");
   const queue = times(waiters, () => cluster.acquire("key"));
   for (const wait of queue) wait.catch(() => {});
-  await cluster.get("key");
+  // Each response lets 1,024 more of them follow (contract, rule 4.2).
+  for (let sent = 0; sent < waiters + 1024; sent += 1024) await cluster.get("key");
   takeSteps();
   for (const wait of queue.slice(0, 200)) [, lock] = await Promise.all([lock.release(), wait]);
   const steps = takeSteps();

@@ -21,8 +21,8 @@ export class VirtualClient {
     this.#roundTripMs = roundTripMs;
   }
 
-  acquire(key, terms) {
-    this.core.acquire({ claim: { key }, terms }, (lease) => this.leases.push(lease));
+  acquire(key, terms, waitMs) {
+    this.core.acquire({ claim: { key }, terms, waitMs }, (lease) => this.leases.push(lease));
   }
 
   count(route) {

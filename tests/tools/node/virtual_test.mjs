@@ -30,7 +30,9 @@ test("locks are attached whatever the phase of their renewals", () => {
 
 test("none of 20,000 locks is lost at a round trip of 300 ms, nor when most are released", () => {
   const client = new VirtualClient({ roundTripMs: 300 });
-  for (let index = 0; index < 20_000; index++) client.acquire(`key${index}`, { ttlMs: 10_000 });
+  for (let index = 0; index < 20_000; index++) {
+    client.acquire(`key${index}`, { ttlMs: 10_000 }, Infinity);
+  }
   client.run(25_000);
   assert.deepEqual([client.leases.length, client.lost()], [20_000, 0]);
   for (const lease of client.leases.splice(100)) client.core.release(lease);

@@ -52,6 +52,7 @@ class Acquisition:
     wait: seconds, or None for a single try.
     predecessor: a lease that another process has detached. A new grant replaces it, whose token
     fences that process off.
+    is_anchor: it is for a shared lease, which saves renewals.
     """
 
     def __init__(
@@ -64,11 +65,14 @@ class Acquisition:
         on_loss: Callable[[], None],
         predecessor: Optional[Lease] = None,
         begun: Optional[Begun] = None,
+        *,
+        is_anchor: bool = False,
     ) -> None:
         self.leases = leases
         self.channel = channel = leases.channel
         self.claim = claim
         self.terms = terms
+        self.is_anchor = is_anchor
         self.lease: Optional[Lease] = None
         self.call: Optional[Call] = None
         now = channel.timers.now
@@ -203,6 +207,7 @@ class _Acquire(Call):
 
     def __init__(self, acquisition: Acquisition, on_done: Handler, sent_key: str = "") -> None:
         super().__init__("acquire", acquisition.claim, acquisition.answer_by, on_done)
+        self.adds_lock = not acquisition.is_anchor
         self._channel = acquisition.channel
         self._after_clean_up = acquisition.after_clean_up
         self._terms = acquisition.terms

@@ -14,6 +14,10 @@ _RETRY_PAUSE = 0.05
 # Open requests on a link, beyond which calls that wait, and then all calls, are held back. The
 # agent refuses any request beyond 16,384, even a renewal.
 _OPEN_MAX = {True: 7000, False: 12000}
+_DEFERRED = (
+    "this client has deferred the acquire so that no renewal is late; "
+    "ask for fewer locks at a time, or use longer leases"
+)
 
 
 class Copy(NamedTuple):
@@ -52,6 +56,8 @@ class Call:
     is_repeatable = True
     # Whether it goes on although no agent trusts the client, or the client is closed.
     is_clean_up = False
+    # Whether it asks for a further lock, so that its first copy waits for renewals.
+    adds_lock = False
     # Answers that hold whatever became of earlier copies.
     decisive: tuple[str, ...] = ("ok",)
 
@@ -92,6 +98,8 @@ class Calls:
         }
         # Those that could not be prepared.
         self._blocked: list[Call] = []
+        # The new acquires that wait for renewals (rule 4.2).
+        self._deferred: collections.OrderedDict[Call, None] = collections.OrderedDict()
 
     def begin(self, call: Call, sent: Optional[Copy] = None) -> None:
         self.open[call] = None
@@ -100,7 +108,7 @@ class Calls:
             link, number, call.sent_at = sent
             if link is self._chooser.active:
                 call.link = link
-                link.pending[number] = lambda reply: self._on_reply(call, link, reply)
+                link.await_reply(number, lambda reply: self._on_reply(call, link, reply))
                 return
             call.is_in_doubt = True
         self._queues[call.waits].append(call)
@@ -110,6 +118,8 @@ class Calls:
         if call not in self.open:
             return
         del self.open[call]
+        if self._deferred:
+            self._deferred.pop(call, None)
         self._timers.cancel(call.deadline)
         self._timers.cancel(call.pause)
         if call.route == "events" and call.link is not None:
@@ -130,6 +140,8 @@ class Calls:
     def explain(self, call: Call) -> Reply:
         """Why it has no answer yet."""
         problem, link = self._chooser.problem(), self._chooser.active
+        if not problem and call in self._deferred:
+            problem = _DEFERRED
         if problem and call.refusal is not None and link is not None and "text" not in link.hello:
             # Only a refusal names a state such as a quarantine.
             problem += f"; last refusal: {call.refusal.text}"
@@ -145,6 +157,7 @@ class Calls:
             self.finish(call, reply)
 
     def on_link_changed(self) -> None:
+        self._deferred.clear()
         for queue in (*self._queues.values(), self._blocked):
             queue.clear()
         for call in list(self.open):
@@ -161,14 +174,22 @@ class Calls:
         while self._blocked:
             call = self._blocked.pop()
             self._queues[call.waits].appendleft(call)
+        now = self._timers.now
+        while self._deferred and link is not None:
+            if len(link.pending) >= _OPEN_MAX[True] or not link.admit_acquire(now):
+                break
+            self._send(self._deferred.popitem(last=False)[0], link)
         for waits, queue in self._queues.items():
             while queue:
-                if queue[0] not in self.open:
+                call = queue[0]
+                if call not in self.open:
                     queue.popleft()
-                elif link is not None and len(link.pending) < _OPEN_MAX[waits]:
-                    self._send(queue.popleft(), link)
-                else:
+                elif link is None or len(link.pending) >= _OPEN_MAX[waits]:
                     break
+                elif call.adds_lock and call.sent_at == NEVER and not link.admit_acquire(now):
+                    self._deferred[queue.popleft()] = None
+                else:
+                    self._send(queue.popleft(), link)
 
     def _send(self, call: Call, link: Link) -> None:
         body = call.prepare(link)

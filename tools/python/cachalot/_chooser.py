@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import collections
 import itertools
 from typing import Callable, NamedTuple, Optional
 
@@ -21,6 +22,13 @@ _UNREADY_INTERVAL = 0.1
 _RECOUNT_INTERVAL = 0.4
 # No lock is valid for longer without its cluster.
 VALIDITY_MAX = 60.0
+# With so many locks in open renewals, the client is behind (rule 4.2).
+_BEHIND_FROM = 512
+# With so many, further locks wait for their renewal (rule 4.3).
+_RENEWING_MAX = 4096
+# The next renewal would wait behind the requests that follow the last one answered.
+_AHEAD_MAX = 1024
+_DEFERRED_INTERVAL = 1.0
 # A hello need not say why, as in a quarantine.
 _UNREADY = "it is not ready; see `cachalot status`"
 
@@ -61,12 +69,53 @@ class Link:
         self.awaits_hello = True
         self.unready_since = NEVER
         self.numbers = itertools.count(1)
+        # The number of locks that open renewals list.
+        self._renewing = 0
+        # The numbers of the requests after the last one answered. A borrower's leave gaps.
+        self._ahead: collections.deque[int] = collections.deque()
+        self._acquire_at = -NEVER
+
+    @property
+    def has_room_for_renewals(self) -> bool:
+        return self._renewing < _RENEWING_MAX
+
+    @property
+    def is_behind(self) -> bool:
+        return self._renewing >= _BEHIND_FROM
 
     def ask(self, route: str, body: Json, on_reply: Handler) -> int:
         number = next(self.numbers)
-        self.pending[number] = on_reply
+        self.await_reply(number, on_reply)
         self.outbox.append({"id": number, "route": route, "body": body})
         return number
+
+    def await_reply(self, number: int, on_reply: Handler) -> None:
+        self.pending[number] = on_reply
+        self._ahead.append(number)
+
+    def take_handler(self, number: int) -> Optional[Handler]:
+        """For the reply that has arrived."""
+        while self._ahead and self._ahead[0] <= number:
+            self._ahead.popleft()
+        return self.pending.pop(number, None)
+
+    def renew(self, route: str, count: int, body: Json, on_reply: Handler) -> None:
+        """Asks for a renewal that lists `count` locks."""
+
+        def finish(reply: Reply) -> None:
+            self._renewing -= count
+            on_reply(reply)
+
+        self._renewing += count
+        self.ask(route, body, finish)
+
+    def admit_acquire(self, now: float) -> bool:
+        """Whether a new acquire may be sent now. If so, it counts as sent."""
+        if self.is_behind or len(self._ahead) >= _AHEAD_MAX:
+            if now < self._acquire_at:
+                return False
+            self._acquire_at = now + _DEFERRED_INTERVAL
+        return True
 
 
 class Needs:
@@ -152,11 +201,12 @@ class Chooser:
 
     @property
     def is_settled(self) -> bool:
-        """Whether its only link is to an agent that is ready, and owes it no sign of life."""
+        """Whether its only link is to an agent that is ready, owes it no sign of life, and
+        is not behind with renewals."""
         link = self.active
         if link is None or len(self.links) > 1 or self.needs.stalled_since != NEVER:
             return False
-        return link.unready_since == NEVER and not link.awaits_hello
+        return link.unready_since == NEVER and not link.awaits_hello and not link.is_behind
 
     def take_distrust(self) -> str:
         """The problems, once, if a certificate or permission stands between it and every agent."""
@@ -172,7 +222,7 @@ class Chooser:
         self._greet(link)
 
     def on_reply(self, link: Link, number: int, reply: Reply) -> None:
-        handler = link.pending.pop(number, None)
+        handler = link.take_handler(number)
         if handler is not None and link in self.links:
             handler(reply)
         link.heard_at = self._timers.now

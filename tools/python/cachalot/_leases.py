@@ -38,6 +38,8 @@ class Leases:
         self._chooser = channel.chooser
         self._needs = channel.chooser.needs
         self._due: dict[Lease, None] = {}
+        # Those that are renewed alone when the connection has room (rule 4.3).
+        self._queued: collections.OrderedDict[Lease, None] = collections.OrderedDict()
         self._listen_at = 0.0
 
     def add(self, lease: Lease, sent_at: float, grant: Json) -> None:
@@ -55,6 +57,7 @@ class Leases:
         del self.by_token[lease.token]
         lease.is_kept = False
         self.unbound.discard(lease)
+        self._queued.pop(lease, None)
         self._timers.cancel(lease.timer)
         if not self.by_token:
             self._needs.span = self._needs.stalled_since = NEVER
@@ -140,6 +143,7 @@ class Leases:
 
     def on_link_changed(self) -> None:
         self._listen_at = 0
+        self._queued.clear()
         self._needs.stalled_since = NEVER
         for lease in list(self.by_token.values()):
             self.renew_at_once(lease)
@@ -177,18 +181,26 @@ class Leases:
         return not lease.is_kept
 
     def _renew(self, link: Link, due: list[Lease]) -> None:
+        for lease in sorted(due, key=lambda each: each.valid_until):
+            self._queued[lease] = None
+        while self._queued and link.has_room_for_renewals:
+            self._renew_next(link)
+
+    def _renew_next(self, link: Link) -> None:
+        """Sends the next batch of the queue, as one request for each binding."""
         groups = collections.defaultdict(list)
-        for lease in due:
-            if (entry := self._entry(lease)) is not None:
+        count = total = 0
+        while self._queued and count < _BATCH_LOCKS_MAX:
+            lease = next(iter(self._queued))
+            size = len(read_bytes(lease.name, "key"))
+            if count and total + size > _BATCH_KEY_BYTES_MAX:
+                break
+            del self._queued[lease]
+            if lease.is_kept and (entry := self._entry(lease)) is not None:
                 groups[lease.binds_to(link)].append((lease, entry))
+                count, total = count + 1, total + size
         for group in groups.values():
-            first = total = 0
-            for last, (_, entry) in enumerate(group):
-                total += (size := len(read_bytes(entry, "key")))
-                if last - first == _BATCH_LOCKS_MAX or total > _BATCH_KEY_BYTES_MAX:
-                    self._ask(link, group[first:last])
-                    first, total = last, size
-            self._ask(link, group[first:])
+            self._ask(link, group)
 
     def _extend(self, lease: Lease, sent_at: float, promise: Json) -> None:
         now = self._timers.now
@@ -258,7 +270,7 @@ class Leases:
 
         locks = [entry for _, entry in batch]
         body = first.who | {"locks": locks, "release_on_disconnect": first.binds_to(link)}
-        link.ask("renew-many", body, on_reply)
+        link.renew("renew-many", len(locks), body, on_reply)
 
     def _on_notices(self, reply: Reply) -> None:
         self._listen_at = self._timers.now + (0 if reply.status == 200 else _NOTICES_PAUSE)

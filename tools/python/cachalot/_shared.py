@@ -165,6 +165,7 @@ class SharingLeases(Leases):
             if self._is_eligible(lease) and lease.token not in shared.detach:
                 shared.locks[lease.token] = shared.attach[lease.token] = lease
                 self._shared_of[lease] = shared
+                self._queued.pop(lease, None)
         for lease in shared.attach.values():
             lease.is_asking = True
         return list(shared.attach)
@@ -194,7 +195,7 @@ class SharingLeases(Leases):
         group.acquire_at = NEVER
         claim = {"key": f"cachalot lease {self.channel.draw_word()} {group.scope}"}
         acquisition: Acquisition = Acquisition(
-            self, claim, Terms(group.ttl), None, on_done, lambda: None
+            self, claim, Terms(group.ttl), None, on_done, lambda: None, is_anchor=True
         )
 
     def _detach(self, lease: Lease) -> None:
@@ -247,7 +248,7 @@ class SharingLeases(Leases):
             is_progress = is_renewed or (is_partial and reply.status == 200)
             self._timers.set(self._timers.now + (0 if is_progress else ASK_PAUSE), resume)
 
-        link.ask("renew-shared", body, on_reply)
+        link.renew("renew-shared", len(body["attach"]), body, on_reply)
 
     def _on_shared_reply(self, shared: _Shared, request: Json, reply: Reply) -> bool:
         """Takes in all but the promise. Returns whether there is one."""

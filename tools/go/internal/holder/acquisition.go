@@ -31,6 +31,7 @@ type Acquisition struct {
 	timer             Timer
 	redemption        *redemption // nil without a Predecessor
 	isInDoubt         bool        // an earlier acquire of this adoption may have had an effect
+	isAnchor          bool        // it is for a shared lease, which saves renewals
 	idempotencyKey    string      // chosen with the first copy
 }
 
@@ -73,7 +74,7 @@ func (a *Acquisition) acquire(moved *wire.Reply) {
 	}
 	call := &Call{
 		Route: "acquire", Body: wire.Body{Name: a.Claim.Name, Options: &a.Claim.Options}, AnswerBy: a.answerBy, OnDone: a.onAnswer,
-		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: decisiveForAcquire,
+		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: decisiveForAcquire, addsLock: !a.isAnchor,
 	}
 	a.call, a.held = call, nil
 	for _, text := range a.Claim.Holding {

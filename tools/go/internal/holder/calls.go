@@ -8,6 +8,8 @@ import (
 
 const retryPause = 50 * time.Millisecond // it doubles four times
 
+const deferredText = "this client has deferred the acquire so that no renewal is late; ask for fewer locks at a time, or use longer leases"
+
 // Open requests on a link, beyond which all calls, and those that wait, are held
 // back. The agent refuses any request beyond 16,384, even a renewal.
 var openMax = [2]int{12000, 7000}
@@ -32,6 +34,7 @@ type Call struct {
 	Prepare func(*Link, *wire.Body) bool
 
 	isCleanUp bool     // it goes on although no agent trusts the client, or that is closed
+	addsLock  bool     // its first copy waits for renewals
 	decisive  []string // answers that hold whatever became of earlier copies
 	onRefusal Handler  // before a retry; it may finish the call
 
@@ -41,6 +44,7 @@ type Call struct {
 	sentAs          int64 // the id of that copy
 	sentAt          time.Duration
 	wasSent         bool
+	isDeferred      bool
 	isInDoubt       bool // an earlier copy may have had an effect
 	refusal         *wire.Reply
 	retries         int
@@ -71,6 +75,8 @@ type Calls struct {
 	last    int64
 	queues  [2][]*Call
 	blocked []*Call // those that could not be prepared
+	// The new acquires that wait for renewals (rule 4.2).
+	deferred []*Call
 }
 
 func (c *Calls) begin(call *Call) {
@@ -110,7 +116,7 @@ func (c *Calls) GiveUp(call *Call) { c.Finish(call, c.Explain(call)) }
 // Abandon ends a call at its caller's wish. A wait at a working agent is not
 // overdue, so its reply names no problem.
 func (c *Calls) Abandon(call *Call) {
-	if call.Waits && call.refusal == nil && c.chooser.problem() == "" {
+	if call.Waits && !call.isDeferred && call.refusal == nil && c.chooser.problem() == "" {
 		c.Finish(call, wire.Failure(0, "unavailable", ""))
 		return
 	}
@@ -123,7 +129,9 @@ func (c *Calls) Explain(call *Call) *wire.Reply {
 	if problem == "" && call.refusal != nil {
 		return call.refusal
 	}
-	if problem == "" {
+	if problem == "" && call.isDeferred {
+		problem = deferredText
+	} else if problem == "" {
 		problem = "no answer from the agent in time"
 	} else if link := c.chooser.active; call.refusal != nil && link != nil && link.hello.Text == "" {
 		// Only a refusal names a state such as a quarantine.
@@ -141,10 +149,10 @@ func (c *Calls) refuseAll(reply *wire.Reply) {
 }
 
 func (c *Calls) onLinkChanged() {
-	c.queues, c.blocked = [2][]*Call{}, nil
+	c.queues, c.blocked, c.deferred = [2][]*Call{}, nil, nil
 	for _, call := range c.open.inOrder() {
 		call.isInDoubt = call.isInDoubt || call.HasEffect && call.link != nil
-		call.link, call.retries = nil, 0
+		call.link, call.retries, call.isDeferred = nil, 0, false
 		c.timers.Stop(&call.pause)
 		if call.isInDoubt && call.IsOnce {
 			c.Finish(call, wire.Unknown("the connection broke"))
@@ -161,6 +169,16 @@ func (c *Calls) flush() {
 	c.blocked = nil
 	for _, call := range blocked {
 		if call.number != 0 {
+			c.sendOrDefer(call, link)
+		}
+	}
+	for len(c.deferred) > 0 {
+		call := c.deferred[0]
+		if call.number != 0 && !c.admit(call, link) {
+			break
+		}
+		c.deferred[0], c.deferred, call.isDeferred = nil, c.deferred[1:], false
+		if call.number != 0 {
 			c.send(call, link)
 		}
 	}
@@ -172,9 +190,22 @@ func (c *Calls) flush() {
 			}
 			c.queues[i][0], c.queues[i] = nil, c.queues[i][1:]
 			if call.number != 0 {
-				c.send(call, link)
+				c.sendOrDefer(call, link)
 			}
 		}
+	}
+}
+
+// admit reports whether a new acquire may be sent now.
+func (c *Calls) admit(call *Call, link *Link) bool {
+	return len(link.pending) < openMax[call.queue()] && link.admitAcquire(c.timers.Now)
+}
+
+func (c *Calls) sendOrDefer(call *Call, link *Link) {
+	if call.addsLock && !call.wasSent && !c.admit(call, link) {
+		c.deferred, call.isDeferred = append(c.deferred, call), true
+	} else {
+		c.send(call, link)
 	}
 }
 

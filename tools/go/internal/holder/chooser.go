@@ -20,6 +20,13 @@ const (
 	recountInterval = 400 * time.Millisecond
 	// No lock is valid for longer without its cluster.
 	validityMax = time.Minute
+	// With so many locks in open renewals, the client is behind (rule 4.2).
+	behindFrom = 512
+	// With so many, further locks wait for their renewal (rule 4.3).
+	renewingMax = 4096
+	// The next renewal would wait behind the requests that follow the last one answered.
+	aheadMax         = 1024
+	deferredInterval = time.Second
 )
 
 // Handler takes a reply.
@@ -53,11 +60,13 @@ type Link struct {
 
 	peer                         Peer
 	pending                      map[int64]Handler
-	lastID                       int64
+	lastID, lastAnsweredID       int64
 	hello                        *wire.Reply
 	openedAt, greetedAt, heardAt time.Duration
 	unreadySince                 time.Duration
 	awaitsHello                  bool
+	renewing                     int           // the locks that open renewals list
+	acquireAt                    time.Duration // when the next deferred acquire may pass
 }
 
 // IsReady reports whether the agent can grant locks.
@@ -68,6 +77,17 @@ func (l *Link) ask(route string, body *wire.Body, onReply Handler) {
 	l.pending[l.lastID] = onReply
 	isFirstCaller := l.hello != nil && l.hello.Caller == body.FirstCaller
 	l.Outbox = append(l.Outbox, wire.Request{ID: l.lastID, Route: route, Body: body, IsFirstCaller: isFirstCaller})
+}
+
+// admitAcquire reports whether a new acquire may be sent now. If so, it counts as sent.
+func (l *Link) admitAcquire(now time.Duration) bool {
+	if l.renewing >= behindFrom || l.lastID-l.lastAnsweredID >= aheadMax {
+		if now < l.acquireAt {
+			return false
+		}
+		l.acquireAt = now + deferredInterval
+	}
+	return true
 }
 
 // needs is what the client's locks and calls ask of an agent.
@@ -176,6 +196,9 @@ func (c *Chooser) OnReply(link *Link, id int64, reply *wire.Reply) {
 		return
 	}
 	delete(link.pending, id)
+	if id > link.lastAnsweredID {
+		link.lastAnsweredID = id
+	}
 	handler(reply)
 	link.heardAt = c.timers.Now
 	if reply.Outcome == "leaving" {

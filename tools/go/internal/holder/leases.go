@@ -75,6 +75,7 @@ type Lease struct {
 	renewUntil   time.Duration // the end of its maximum hold, beyond which no automatic renewal reaches
 	isHere       bool          // the present agent has it
 	isAsking     bool
+	isQueued     bool // in Leases.queued
 	askAt        time.Duration
 	renewAt      time.Duration
 	timer        Timer
@@ -117,6 +118,7 @@ type Leases struct {
 	byToken  map[int64]*Lease
 	unbound  map[*Lease]bool // after a close: those whose lease outlasts their validity; false once they are bound
 	due      []*Lease
+	queued   []*Lease // they are renewed alone when the connection has room (rule 4.3)
 	listenAt time.Duration
 	shared   *sharedLeases
 }
@@ -173,7 +175,7 @@ func (s *Leases) Remove(lease *Lease) bool {
 	s.shared.leave(lease)
 	s.timers.Stop(&lease.timer)
 	if len(s.byToken) == 0 {
-		s.chooser.needs.span, s.chooser.needs.stalledSince = Never, Never
+		s.queued, s.chooser.needs.span, s.chooser.needs.stalledSince = nil, Never, Never
 	}
 	return true
 }
@@ -291,7 +293,10 @@ func (s *Leases) review(lease *Lease) {
 }
 
 func (s *Leases) onLinkChanged() {
-	s.due, s.listenAt, s.chooser.needs.stalledSince = nil, 0, Never
+	for _, lease := range s.queued {
+		lease.isQueued = false
+	}
+	s.due, s.queued, s.listenAt, s.chooser.needs.stalledSince = nil, nil, 0, Never
 	for _, lease := range s.inOrder(func(lease *Lease) bool { return lease.sharing != attached }) {
 		s.renewAtOnce(lease)
 	}
@@ -318,10 +323,31 @@ func (s *Leases) flush() {
 		s.listenAt = Never
 		link.ask("notices", &wire.Body{Who: *s.who, Wait: "60s"}, s.onNotices)
 	}
-	var open [2]*batch // by binding
 	due := s.due
 	s.due = nil
-	for _, lease := range s.shared.take(due, link) {
+	s.enqueue(s.shared.take(due, link))
+	s.renewQueued(link)
+}
+
+func (s *Leases) enqueue(due []*Lease) {
+	if len(due) > 1 {
+		sort.SliceStable(due, func(i, j int) bool { return due[i].validUntil < due[j].validUntil })
+	}
+	for _, lease := range due {
+		if !lease.isQueued {
+			s.queued, lease.isQueued = append(s.queued, lease), true
+		}
+	}
+}
+
+func (s *Leases) renewQueued(link *Link) {
+	var open [2]*batch // by binding
+	for len(s.queued) > 0 && link.renewing < renewingMax {
+		lease := s.queued[0]
+		s.queued[0], s.queued, lease.isQueued = nil, s.queued[1:], false
+		if !s.has(lease) || lease.sharing != alone {
+			continue
+		}
 		entry, isNeeded := s.entry(lease)
 		if !isNeeded {
 			continue
@@ -335,6 +361,7 @@ func (s *Leases) flush() {
 		}
 		b := open[kind]
 		b.body.Locks, b.leases, b.keyBytes = append(b.body.Locks, entry), append(b.leases, lease), b.keyBytes+size
+		link.renewing++
 	}
 }
 
@@ -374,7 +401,7 @@ func (s *Leases) beginBatch(link *Link, first *Lease) *batch {
 	sentAt, needs := s.timers.Now, &s.chooser.needs
 	needs.stalledSince = Min(needs.stalledSince, sentAt)
 	link.ask("renew-many", &b.body, func(reply *wire.Reply) {
-		if link != s.chooser.active {
+		if link.renewing -= len(b.leases); link != s.chooser.active {
 			return
 		}
 		results := reply.Locks

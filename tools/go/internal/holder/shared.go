@@ -185,7 +185,7 @@ func (s *sharedLeases) acquireAnchor(shared *sharedLease) {
 	h := s.holder
 	a := &Acquisition{
 		Claim: wire.Claim{Name: wire.NameOf(anchorPrefix+h.drawWord()[:16]+" "+shared.scope, 0)},
-		Terms: Terms{TTL: shared.ttl, Renews: true},
+		Terms: Terms{TTL: shared.ttl, Renews: true}, isAnchor: true,
 	}
 	a.OnLoss = func() { s.onAnchorLost(a.Lease) }
 	a.OnDone = func(reply *wire.Reply) {
@@ -301,7 +301,9 @@ func (s *sharedLeases) renew(shared *sharedLease, link *Link, due []*Lease) {
 	shared.changes.send(&body)
 	shared.isDue, shared.askedAt = false, link
 	chooser.needs.stalledSince = Min(chooser.needs.stalledSince, sentAt)
+	link.renewing += len(body.Attach)
 	link.ask("renew-shared", &body, func(reply *wire.Reply) {
+		link.renewing -= len(body.Attach)
 		if shared.anchor != anchor {
 			return
 		}

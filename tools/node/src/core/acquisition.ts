@@ -24,6 +24,8 @@ export interface Wish {
   terms: Terms;
   /** Zero or absent: try once. */
   waitMs?: number;
+  /** It is for a shared lease, which saves renewals. */
+  isAnchor?: boolean;
   /** For an adoption: whether a copy may be sent, and the test of its failures. */
   isReady?(link: Link, resume: () => void): boolean;
   retries?(reply: Reply): boolean;
@@ -45,6 +47,7 @@ export function requestGrant(
     route: "acquire",
     lane: waitMs ? "wait" : "prompt",
     effect: "repeatable",
+    addsLock: !wish.isAnchor,
     decisive: ["held", "timed-out", "deadlock"],
     answerBy: waitEnd + channel.timeoutMs,
     retries: wish.retries,

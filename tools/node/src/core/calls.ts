@@ -11,6 +11,9 @@ const RETRY_PAUSE_MS = 50;
 /** The calls of a lane are held back while so many requests are open (contract, rule 4.1). */
 const OPEN_MAX = { "clean-up": 12_000, "prompt": 11_000, "wait": 7000 };
 
+const DEFERRED = "this client has deferred the acquire so that no renewal is late; "
+  + "ask for fewer locks at a time, or use longer leases";
+
 type Lane = keyof typeof OPEN_MAX;
 
 export interface Request {
@@ -21,6 +24,8 @@ export interface Request {
   lane: Lane;
   /** A change that is made `once` is not repeated after a copy that may have taken effect. */
   effect: "none" | "repeatable" | "once";
+  /** It asks for a further lock, so its first copy waits for renewals. */
+  addsLock?: boolean;
   /** The failures that are true whatever became of earlier copies. */
   decisive?: readonly string[];
   /** Sees each failure, and decides whether to repeat the request. */
@@ -34,6 +39,7 @@ export class Call {
   /** The copy that is open. */
   copy?: { link: Link; id: number };
   sentAt = 0;
+  wasSent = false;
   /** An earlier copy may have taken effect. */
   isInDoubt = false;
   refusal?: Report;
@@ -73,6 +79,8 @@ export class Calls {
   isClosed = false;
   private readonly queues: Record<Lane, Set<Call>> =
     { "clean-up": new Set(), "prompt": new Set(), "wait": new Set() };
+  /** The new acquires that wait for renewals (contract, rule 4.2). */
+  private readonly deferred = new Set<Call>();
 
   constructor(private readonly timers: Timers, private readonly chooser: Chooser) {}
 
@@ -113,9 +121,10 @@ export class Calls {
   }
 
   /** Why the call has no answer yet. */
-  explain({ copy, refusal, request }: Call): Report {
+  explain(call: Call): Report {
+    const { copy, refusal, request } = call;
     const { active } = this.chooser;
-    let { problem } = this.chooser;
+    let problem = this.chooser.problem || (this.deferred.has(call) ? DEFERRED : "");
     // Only a refusal names a state such as a quarantine.
     if (problem && refusal && active && !active.hello?.text) {
       problem += `; last refusal: ${refusal.text}`;
@@ -137,6 +146,7 @@ export class Calls {
   }
 
   onLinkChanged(): void {
+    this.deferred.clear();
     for (const call of this.open) {
       call.forgetCopy(true);
       call.retries = 0;
@@ -147,11 +157,18 @@ export class Calls {
   }
 
   flush(link: Link): void {
+    const { deferred, timers: { now } } = this;
+    for (const call of deferred) {
+      if (link.pending.size >= OPEN_MAX[call.request.lane] || !link.admitAcquire(now)) break;
+      deferred.delete(call);
+      this.send(call, link);
+    }
     for (const [lane, queue] of Object.entries(this.queues)) {
       for (const call of queue) {
         if (link.pending.size >= OPEN_MAX[lane as Lane]) break;
         queue.delete(call);
-        this.send(call, link);
+        if (call.request.addsLock && !call.wasSent && !link.admitAcquire(now)) deferred.add(call);
+        else this.send(call, link);
       }
     }
   }
@@ -160,6 +177,7 @@ export class Calls {
     if (!this.open.delete(call)) return;
     const { copy, request } = call;
     this.queues[request.lane].delete(call);
+    this.deferred.delete(call);
     this.timers.clear(call.deadline);
     this.timers.clear(call.pause);
     if (request.route === "events") copy?.link.ask("withdraw", { id: copy.id }, () => {});
@@ -176,6 +194,7 @@ export class Calls {
     const id = link.ask(call.request.route, body, (reply) => this.onReply(call, reply));
     call.copy = { link, id };
     call.sentAt = this.timers.now;
+    call.wasSent = true;
   }
 
   private onReply(call: Call, reply: Reply): void {

@@ -69,9 +69,7 @@ export class Chooser {
 
   reply(link: Link, id: number, reply: Reply): void {
     if (!this.links.includes(link)) return;
-    const onReply = link.pending.get(id);
-    link.pending.delete(id);
-    onReply?.(reply);
+    link.receive(id, reply);
     if (link.quietSince < Infinity) link.quietSince = this.timers.now;
     if (reply.body.outcome === "leaving") link.unreadySince = -Infinity;
   }

@@ -19,6 +19,10 @@ export function renewalTime(now: number, sentAt: number, promiseMs: number): num
   return Math.max(dueAt - earlyMs, now + RENEWAL_PAUSE_MS / 2);
 }
 
+// A lock that awaits its confirmation has the deadline -Infinity, so a difference would be NaN.
+const byDeadline = (a: Lease, b: Lease): number =>
+  Number(a.deadline > b.deadline) - Number(a.deadline < b.deadline);
+
 /** Keeps locks valid, and knows until when they are (contract, section 1). */
 export class Leases {
   readonly byToken = new Map<string, Lease>();
@@ -28,6 +32,8 @@ export class Leases {
   readonly postponed = new Set<Lease>();
   /** Called once for each lock that ends, or is about to, while the application has it. */
   onLoss?: (lease: Lease, reason: string) => void;
+  /** Those that are renewed alone when the connection has room (contract, rule 4.3). */
+  private readonly queued = new Set<Lease>();
   private mayListen = true;
   private readonly listenPause: Timer = { fire: () => { this.mayListen = true; } };
 
@@ -51,6 +57,7 @@ export class Leases {
     this.byToken.delete(lease.token);
     lease.shared?.leave(lease);
     this.due.delete(lease);
+    this.queued.delete(lease);
     timers.clear(lease.timer);
     this.resumeCalls(lease);
     if (this.byToken.size > 0) return;
@@ -93,6 +100,7 @@ export class Leases {
     lease.stopReason = reason;
     lease.shared?.detach(lease);
     this.due.delete(lease);
+    this.queued.delete(lease);
     this.resumeCalls(lease);
     if (lease.isConfirmed) this.onLoss?.(lease, reason);
     if (!wasTold) lease.onChange();
@@ -164,6 +172,7 @@ export class Leases {
 
   onLinkChanged(): void {
     this.mayListen = true;
+    this.queued.clear();
     this.channel.timers.clear(this.listenPause);
     for (const lease of this.byToken.values()) this.fetch(lease);
   }
@@ -186,38 +195,43 @@ export class Leases {
   }
 
   flush(link: Link): void {
-    const { channel } = this;
-    const alone = [...this.due].filter((lease) => !lease.shared?.takeRenewal(lease));
-    this.due.clear();
-    for (const binding of [true, undefined]) {
-      let batch: Lease[] = [];
-      let bytes = 0;
-      for (const lease of alone.filter((each) => channel.binds(each.terms, link) === binding)) {
-        const size = Buffer.byteLength(lease.key);
-        if (batch.length === BATCH_LOCKS_MAX || bytes + size > BATCH_BYTES_MAX) {
-          this.renew(link, batch, binding);
-          [batch, bytes] = [[], 0];
-        }
-        batch.push(lease);
-        bytes += size;
-      }
-      if (batch.length > 0) this.renew(link, batch, binding);
+    const { due, queued } = this;
+    const alone = [...due].filter((lease) => !lease.shared?.takeRenewal(lease));
+    due.clear();
+    for (const lease of alone.sort(byDeadline)) queued.add(lease);
+    while (queued.size > 0 && link.hasRoomForRenewals) this.renewNext(link);
+  }
+
+  /** Sends the next batch of the queue, as one request for each binding. */
+  private renewNext(link: Link): void {
+    const batch: Lease[] = [];
+    let bytes = 0;
+    for (const lease of this.queued) {
+      bytes += Buffer.byteLength(lease.key);
+      if (batch.length === BATCH_LOCKS_MAX || bytes > BATCH_BYTES_MAX) break;
+      this.queued.delete(lease);
+      batch.push(lease);
     }
+    const byBinding = Map.groupBy(batch, (lease) => this.channel.binds(lease.terms, link));
+    for (const [binding, some] of byBinding) this.renew(link, some, binding);
   }
 
   private renew(link: Link, batch: Lease[], binding?: boolean): void {
     const { chooser, identity, timers: { now } } = this.channel;
     const locks = batch.map((lease) => {
       if (!lease.isConfirmed) lease.beginHold(now);
-      // One request can hang at an agent that answers later ones.
-      lease.askAt = now + Math.max((lease.deadline - now) / 3, UNANSWERED_MIN_MS);
+      // One request can hang at an agent that answers later ones. If it only waits behind others,
+      // a repetition would double the load.
+      lease.askAt = link.isBehind ? Infinity
+        : now + Math.max((lease.deadline - now) / 3, UNANSWERED_MIN_MS);
       lease.askedAt = now;
       this.review(lease);
       const ttl = duration(Math.max(lease.leaseMs(now), TTL_MIN_MS));
       return { key: lease.key, token: lease.token, ttl };
     });
     chooser.awaitRenewal(this);
-    link.ask("renew-many", { locks, release_on_disconnect: binding, ...identity }, ({ body }) => {
+    const request = { locks, release_on_disconnect: binding, ...identity };
+    link.renew("renew-many", locks.length, request, ({ body }) => {
       batch.forEach((lease, index) => {
         // A refusal of the batch says nothing about its locks.
         const result = (body as { locks?: Report[] }).locks?.[index] ?? { outcome: "unavailable" };
@@ -235,7 +249,7 @@ export class Leases {
     lease.isHere = true;
     lease.askAt = renewalTime(now, sentAt, Math.min(validMs, lease.terms.ttlMs));
     lease.extend(now, sentAt, validMs);
-    if (sentAt === lease.askedAt) lease.shared?.offer(lease);
+    if (sentAt === lease.askedAt && !this.queued.has(lease)) lease.shared?.offer(lease);
     this.resumeCalls(lease);
     if (!lease.isConfirmed && now < lease.stopAt) {
       chooser.shortestPromiseMs = Math.min(chooser.shortestPromiseMs, validMs);

@@ -175,7 +175,8 @@ class SharedLease implements LeaseGroup {
     const { channel, channel: { timers }, leases, terms } = this;
     const key = `cachalot lease ${channel.random().slice(0, 16)} ${this.scope}`;
     this.acquireAt = Infinity;
-    this.acquire = requestGrant(leases, { claim: { key }, terms }, timers.now, (report, sentAt) => {
+    const wish = { claim: { key }, terms, isAnchor: true };
+    this.acquire = requestGrant(leases, wish, timers.now, (report, sentAt) => {
       this.acquireAt = timers.now + Math.max(terms.ttlMs, channel.timeoutMs);
       if (report.outcome !== "ok") return;
       this.anchor = { key, token: report.token as string, identity: channel.identity };
@@ -193,7 +194,7 @@ class SharedLease implements LeaseGroup {
     this.isWanted = false;
     timers.clear(this.timer);
     chooser.awaitRenewal(this);
-    link.ask("renew-shared", {
+    link.renew("renew-shared", attach.length, {
       key, token, ...identity, ttl: duration(this.terms.ttlMs), number: ++this.number,
       release_on_disconnect: this.channel.binds(this.terms, link),
       attach: attach.map((lease) => lease.token), detach, partial,

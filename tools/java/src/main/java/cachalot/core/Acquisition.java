@@ -26,6 +26,7 @@ public final class Acquisition {
   void start() {
     core.acquisitions.add(this);
     call = new AcquireCall(core, terms, waitEnd, holding, this::answered);
+    call.addsLock = true;
     call.start(waitEnd + core.timeout);
     limit.set(core.now + core.timeout);
   }

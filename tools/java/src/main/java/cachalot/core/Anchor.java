@@ -100,7 +100,7 @@ final class Anchor extends Lease {
       Fields body = request().with("number", ++number).with("ttl", Time.format(terms.ttl()))
           .with("attach", attach.stream().map(Lease::token).toList()).with("detach", detach)
           .withFlag("partial", isPartial).withFlag("release_on_disconnect", terms.isBoundOn(link));
-      link.send(Lane.RENEWALS, "renew-shared", body, reply -> {
+      link.renew("renew-shared", attach.size(), body, reply -> {
         isOpen = false;
         answered(reply, attach, detach, isPartial);
       });

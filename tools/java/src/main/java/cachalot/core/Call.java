@@ -6,6 +6,9 @@ import java.util.function.Consumer;
 
 /** A request that is repeated, at any agent, until it is decided or its deadline has passed. */
 abstract class Call {
+  private static final String DEFERRED = "this client has deferred the acquire so that no renewal"
+      + " is late; ask for fewer locks at a time, or use longer leases";
+
   final Core core;
   final Lane lane;
   final String route;
@@ -13,7 +16,10 @@ abstract class Call {
   boolean isDoubtful;
   /** The link on which a copy is unanswered, or null. */
   Link openOn;
+  /** Of the latest copy, or zero before the first. */
   long id;
+  /** Whether it asks for a further lock, so that its first copy waits for renewals (4.2). */
+  boolean addsLock;
   /** Whether only a close or a drain limits the call, as for an observer's read. */
   boolean isEndless;
 
@@ -140,7 +146,11 @@ abstract class Call {
 
   final String whyUnanswered() {
     Link link = core.links.current;
-    boolean isRefused = lastFailure != null && link != null && link.isReady() && link.isAnswering();
+    boolean isServed = link != null && link.isReady() && link.isAnswering();
+    if (isServed && core.backlog.isDeferred(this)) {
+      return DEFERRED;
+    }
+    boolean isRefused = lastFailure != null && isServed;
     String why = isRefused ? lastFailure : core.links.problem();
     // Only a refusal names a state such as a quarantine.
     if (!isRefused && lastFailure != null && link != null && !link.hello.has("text")) {

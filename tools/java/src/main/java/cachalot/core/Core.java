@@ -1,6 +1,7 @@
 package cachalot.core;
 
 import cachalot.json.Fields;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -228,10 +229,11 @@ public final class Core {
   }
 
   void moved() {
-    renewals.restartClock();
+    renewals.moved();
     notices.resume();
     calls.forEach(Call::moved);
-    List.copyOf(leases.values()).forEach(Lease::moved);
+    leases.values().stream().sorted(Comparator.comparingLong(lease -> lease.promise().deadline()))
+        .toList().forEach(Lease::moved);
   }
 
   void abortAll(Reply cause) {

@@ -9,6 +9,13 @@ import java.util.function.Consumer;
 public final class Link {
   private static final long UNREADY_INTERVAL = 100 * Time.MILLISECOND;
   private static final long LONGEST_ROUND_TRIP = 500 * Time.MILLISECOND;
+  /** With so many locks in open renewals, the client is behind (4.2). */
+  private static final int BEHIND_FROM = 512;
+  /** With so many, further locks wait for their renewal (4.3). */
+  private static final int MOST_RENEWING = 4096;
+  /** The next renewal would wait behind the requests that follow the last one answered. */
+  private static final int MOST_AHEAD = 1024;
+  private static final long DEFERRED_INTERVAL = Time.SECOND;
 
   private record Request(Lane lane, long sentAt, Consumer<Reply> handler) {}
 
@@ -25,6 +32,10 @@ public final class Link {
   private final Map<Long, Request> open = new LinkedHashMap<>();
   private final int[] openByLane = new int[Lane.values().length];
   private long lastId;
+  private long lastAnsweredId;
+  /** The number of locks that open renewals list. */
+  private int renewing;
+  private long acquireAt = Time.LONG_AGO;
   private long greetedAt;
   private long roundTrip;
   private long silentSince = Time.NEVER;
@@ -52,12 +63,37 @@ public final class Link {
     return lastId;
   }
 
+  /** Sends a renewal that lists this number of locks. */
+  void renew(String route, int count, Fields body, Consumer<Reply> handler) {
+    renewing += count;
+    send(Lane.RENEWALS, route, body, reply -> {
+      renewing -= count;
+      handler.accept(reply);
+    });
+  }
+
+  boolean hasRoomForRenewals() {
+    return renewing < MOST_RENEWING;
+  }
+
+  /** Whether a new acquire may be sent now. If so, it counts as sent. */
+  boolean admitAcquire() {
+    if (renewing >= BEHIND_FROM || lastId - lastAnsweredId >= MOST_AHEAD) {
+      if (core.now < acquireAt) {
+        return false;
+      }
+      acquireAt = core.now + DEFERRED_INTERVAL;
+    }
+    return true;
+  }
+
   void receive(long id, int status, Fields body) {
     Request request = open.remove(id);
     if (request == null) {
       return;
     }
     openByLane[request.lane.ordinal()]--;
+    lastAnsweredId = Math.max(lastAnsweredId, id);
     if (isGreeting()) {
       silentSince = core.now;
     }

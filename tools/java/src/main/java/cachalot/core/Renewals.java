@@ -57,7 +57,13 @@ final class Renewals {
     return unanswered.contains(lease);
   }
 
-  void restartClock() {
+  /** The client has a new connection, so all locks are about to be added again. */
+  void moved() {
+    due.clear();
+    restartClock();
+  }
+
+  private void restartClock() {
     progressAt = core.now;
   }
 
@@ -79,11 +85,15 @@ final class Renewals {
       }
       return true;
     }
+    if (!link.hasRoomForRenewals()) {
+      return false;
+    }
     Kind kind = due.keySet().iterator().next();
-    Set<Lease> queue = due.get(kind);
+    // The kinds take turns.
+    Set<Lease> queue = due.remove(kind);
     List<Lease> batch = takeBatch(queue);
-    if (queue.isEmpty()) {
-      due.remove(kind);
+    if (!queue.isEmpty()) {
+      due.put(kind, queue);
     }
     if (!batch.isEmpty()) {
       send(link, batch);
@@ -118,7 +128,7 @@ final class Renewals {
         .map(lease -> lease.reference().with("ttl", Time.format(lease.ttlToRenew()))).toList();
     Fields body = Fields.of("locks", locks).with(any.credentials)
         .withFlag("release_on_disconnect", any.terms.isBoundOn(link));
-    link.send(Lane.RENEWALS, "renew-many", body, reply -> {
+    link.renew("renew-many", batch.size(), body, reply -> {
       List<Fields> reports = reply.body().objects("locks");
       for (int i = 0; i < batch.size(); i++) {
         batch.get(i).renewed(i < reports.size() ? reports.get(i) : reply.body(), reply);
