@@ -27,6 +27,7 @@ void CopyResult(const ReadResult& result, Answer& answer) {
   answer.remaining = result.remaining;
   if (!result.value.empty()) answer.values = {result.value};
   answer.news = result.news;
+  answer.voter_clocks = result.voter_clocks;
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include "engine/core/process_probes.h"
 #include "engine/core/replica.h"
 #include "engine/core/roster.h"
+#include "engine/core/voter_clocks.h"
 #include "engine/locks/lock_table.h"
 #include "engine/membership/membership.h"
 #include "engine/types/options.h"
@@ -174,6 +175,7 @@ struct NodeCore {
   Turn turn;
   NodeStats stats;
   Roster roster;
+  VoterClocks voter_clocks;
   Detours detours;
   ProcessProbes probes;
   Membership membership;

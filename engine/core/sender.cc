@@ -101,6 +101,11 @@ void Sender::Send(NodeCore& core, const Witness& witness, Actions& actions,
         core.roster.DiskProblemsBy(core.id());
     envelope.disk_problems.assign(disks.begin(), disks.end());
   }
+  if (std::holds_alternative<AppendReply>(envelope.message) &&
+      core.consensus.IsVoter(core.id()) &&
+      core.voter_clocks.TakeDueReport(core.now.fast, outgoing.to)) {
+    envelope.wall_clock = core.WallClock(core.now.fast);
+  }
   if (outgoing.channel == Outgoing::Channel::kDatagram) {
     envelope.profile.zone.clear();
     envelope.profile.has_disk_problem = false;

@@ -226,6 +226,9 @@ void Node::HearProfile(const Envelope& envelope, const Origin& origin) {
     return core_.consensus.IsVoter(id) ||
            core_.membership.ProvenSince(id) != SlowInstant::Never();
   });
+  if (envelope.wall_clock == 0) return;
+  core_.voter_clocks.Hear(core_.now.fast, envelope.from, envelope.wall_clock,
+                          core_.consensus.configuration().voters);
 }
 
 void Node::Receive(absl::string_view bytes, const Speaker& speaker,

@@ -44,6 +44,10 @@ void LookUp(NodeCore& core, const GetRequest& what, ReadResult& result) {
   result.more = answer.more;
   if (!answer.values.empty()) result.value = std::move(answer.values.front());
   result.news = std::move(answer.news);
+  result.voter_clocks = core.voter_clocks.Read(
+      core.now.fast, core.consensus.configuration().voters);
+  result.voter_clocks.push_back(
+      static_cast<int64_t>(core.WallClock(core.now.fast)));
   if (what.with_events) {
     core.turn.listed += core.replica.history().CountFrom({}) / kEventsPerListed;
   }

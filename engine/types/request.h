@@ -377,6 +377,10 @@ struct Answer {
   // Of RenewRequest::shared. Null if the first answer was lost, or the renewal
   // was overtaken.
   Boxed<SharedReport> shared;
+  // Of GetRequest: the wall clocks of the leader and of the voters that it has
+  // heard, when it answered, in nanoseconds since 1970. Empty if the leader or
+  // the agent runs 0.13.0 or earlier.
+  std::vector<int64_t> voter_clocks;
 };
 
 // How much of one limit (engine/types/limits.h) is used.

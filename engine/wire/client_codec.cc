@@ -266,12 +266,14 @@ Offset<wire::ReadResult> ToTable(Writer& writer, const ReadResult& result) {
   const auto text = writer.Text(result.text);
   const auto value = writer.Bytes(result.value);
   const auto events = writer.Tables(result.news.events);
+  const auto clocks = writer.Structs(
+      result.voter_clocks, [](int64_t time) { return wire::WallClock(time); });
   return wire::CreateReadResult(
       writer.builder(), result.number, locks, members, result.more, waiters,
       holder, static_cast<wire::Outcome>(result.outcome), text,
       result.term.value(), absl::ToInt64Nanoseconds(result.remaining), value,
       events, result.news.missed,
-      UnlessNone(result.news.next, CursorToWire(result.news.next)));
+      UnlessNone(result.news.next, CursorToWire(result.news.next)), clocks);
 }
 
 ReadResult FromTable(Reader& reader, const wire::ReadResult& result) {
@@ -295,7 +297,10 @@ ReadResult FromTable(Reader& reader, const wire::ReadResult& result) {
       .news = {.events = reader.Tables(result.events(), limits::kListEventsMax,
                                        "events"),
                .missed = result.missed(),
-               .next = ToCursor(result.next())}};
+               .next = ToCursor(result.next())},
+      .voter_clocks = reader.Structs(
+          result.voter_clocks(), 2 * limits::kVotersMax, "voter_clocks",
+          [](const wire::WallClock& clock) { return clock.nanoseconds(); })};
 }
 
 Offset<wire::Forward> ToTable(Writer& writer, const Forward& forward) {

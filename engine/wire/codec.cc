@@ -213,6 +213,8 @@ Envelope FromTable(Reader& reader, const wire::Envelope& envelope) {
   result.profile.has_disk_problem = envelope.has_disk_problem();
   result.profile.release = envelope.release();
   result.token_clock = reader.TokenFloor(envelope.token_clock());
+  result.wall_clock =
+      reader.UpTo(limits::kTokenFloorMax, envelope.wall_clock());
   if (envelope.zone() != nullptr) {
     result.profile.zone =
         reader.Text(envelope.zone(), limits::kZoneBytesMax, "zone");
@@ -269,7 +271,7 @@ std::string Encode(const Envelope& envelope) {
       codec::UnlessNone(envelope.to_promised, ToStruct(envelope.to_promised)),
       FlagsOf(envelope.profile), envelope.profile.features, envelope.needs,
       failing, zone, envelope.profile.release, envelope.token_clock.number(),
-      envelope.profile.has_disk_problem, disk_problems);
+      envelope.profile.has_disk_problem, disk_problems, envelope.wall_clock);
   return WithChecksum(writer.Finish(root, wire::EnvelopeIdentifier()));
 }
 

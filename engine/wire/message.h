@@ -418,6 +418,7 @@ struct ReadResult {
   absl::Duration remaining;
   std::string value;  // of GetRequest
   LockEvents news;
+  std::vector<int64_t> voter_clocks;  // as in Answer
   friend bool operator==(const ReadResult&, const ReadResult&) = default;
 };
 
@@ -509,6 +510,8 @@ struct Envelope {
   // With an Append: the voters that report a disk problem. At most twice
   // limits::kVotersMax.
   std::vector<NodeId> disk_problems;
+  // With some AppendReplies: the sender's wall clock (VoterClocks). Else zero.
+  uint64_t wall_clock = 0;
   Message message;
 
   friend bool operator==(const Envelope&, const Envelope&) = default;

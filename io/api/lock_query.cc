@@ -16,7 +16,8 @@ LockState LockState::From(Answer answer) {
                      .waiters = std::move(answer.waiters),
                      .more = answer.more,
                      .events = std::move(answer.news.events),
-                     .cursor = answer.news.next};
+                     .cursor = answer.news.next,
+                     .voter_clocks = std::move(answer.voter_clocks)};
   if (!answer.values.empty()) state.value = std::move(answer.values.front());
   if (state.holders.empty()) return state;
   const LockInfo& first = state.holders.front();

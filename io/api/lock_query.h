@@ -2,6 +2,7 @@
 #define IO_API_LOCK_QUERY_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <limits>
 #include <stop_token>
 #include <string>
@@ -51,6 +52,9 @@ struct LockState {
   // are among the last 16,384 of the cluster.
   std::vector<LockEvent> events;
   EventCursor cursor;  // a watch from here misses nothing
+  // The voters' wall clocks in nanoseconds since 1970, which RunCron() compares
+  // with its own. Empty with GetOptions::local.
+  std::vector<int64_t> voter_clocks;
 };
 
 struct WatchOptions {

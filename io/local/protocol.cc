@@ -512,6 +512,9 @@ absl::Status Decode(absl::string_view bytes, LocalReply& reply) {
       reader.Tables(body->events(), limits::kListEventsMax, "events", ToEvent);
   answer.news.missed = body->missed();
   answer.news.next = ToCursor(body->next());
+  answer.voter_clocks = reader.Structs(
+      body->voter_clocks(), 2 * limits::kVotersMax, "voter_clocks",
+      [](const local::wire::WallClock& clock) { return clock.nanoseconds(); });
   reply.belief = absl::Nanoseconds(body->belief_ns());
   reply.loss = ToEnum(reader, body->loss(), LossReason::kKicked, "loss");
   reply.is_portable = body->is_portable();

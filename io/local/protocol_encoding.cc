@@ -377,6 +377,9 @@ CACHALOT_FLATTEN void EncodeReply(
   const auto values = writer.Texts(answer.values);
   const auto loss_text = writer.Text(reply.loss_text);
   const auto backup = writer.Text(backup_part);
+  const auto clocks = writer.Structs(answer.voter_clocks, [](int64_t time) {
+    return local::wire::WallClock(time);
+  });
   const local::wire::Cursor next = ToWire(answer.news.next);
   local::wire::ReplyBuilder body(writer.builder());
   body.add_loss_text(loss_text);
@@ -400,6 +403,7 @@ CACHALOT_FLATTEN void EncodeReply(
   body.add_remaining_ns(absl::ToInt64Nanoseconds(answer.remaining));
   body.add_values(values);
   body.add_events(events);
+  body.add_voter_clocks(clocks);
   body.add_missed(answer.news.missed);
   body.add_is_portable(reply.is_portable);
   body.add_is_denied(reply.is_denied);
@@ -418,13 +422,13 @@ bool IsPlain(const AgentReply& reply) {
     return false;
   }
   const auto& [outcome, token, lease_end, holder, locks, waiters, more, members,
-               text, term, remaining, values, news, is_portable, shared] =
-      answer;
+               text, term, remaining, values, news, is_portable, shared,
+               voter_clocks] = answer;
   return outcome == Outcome::kOk && !holder.has_value() && locks.empty() &&
          waiters.empty() && !more && members.empty() && text.empty() &&
          term == Term() && remaining == absl::ZeroDuration() &&
          values.empty() && news.events.empty() && !news.missed &&
-         news.next == EventCursor();
+         news.next == EventCursor() && voter_clocks.empty();
 }
 
 // The replies to acquires and releases differ only in two numbers, so they are

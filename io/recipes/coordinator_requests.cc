@@ -62,7 +62,8 @@ Answer AnswerOf(absl::StatusOr<LockState> state) {
   return {.outcome = Outcome::kOk,
           .locks = std::move(state->holders),
           .waiters = std::move(state->waiters),
-          .values = {std::move(state->value)}};
+          .values = {std::move(state->value)},
+          .voter_clocks = std::move(state->voter_clocks)};
 }
 
 }  // namespace

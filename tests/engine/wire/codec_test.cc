@@ -126,6 +126,7 @@ TEST(CodecTest, FactsTakeNoMoreThanTheySay) {
       envelope.from_process = envelope.to_process = envelope.needs = 0;
       envelope.failing.clear();
       envelope.disk_problems.clear();
+      envelope.wall_clock = 0;
       envelope.profile.has_disk_problem = false;
       envelope.profile.zone.clear();
       if (auto* const ping = std::get_if<Ping>(&envelope.message)) {

@@ -24,6 +24,7 @@ Envelope MessageGenerator::DrawEnvelope(size_t kind) {
           .failing = std::vector<NodeId>(Below(3), DrawNode()),
           .token_clock = DrawTokenUpTo(limits::kTokenFloorMax),
           .disk_problems = std::vector<NodeId>(Below(3), DrawNode()),
+          .wall_clock = DrawTokenUpTo(limits::kTokenFloorMax).number(),
           .message = DrawMessage(kind)};
 }
 
@@ -608,7 +609,8 @@ ReadResult MessageGenerator::DrawReadResult() {
           .remaining = DrawRemaining(),
           .value = DrawBytes(0, limits::kValueBytesMax),
           .news = {DrawList(2, [this] { return DrawEvent(); }), DrawBool(),
-                   DrawCursor()}};
+                   DrawCursor()},
+          .voter_clocks = DrawList(3, [this] { return static_cast<int64_t>(DrawBits()); })};
 }
 
 Boxed<SharedRenewal> MessageGenerator::DrawSharedRenewal() {
