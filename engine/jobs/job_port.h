@@ -15,10 +15,21 @@
 
 namespace cachalot {
 
+// Two clocks that differ by more are not both right.
+inline constexpr absl::Duration kClockErrorMax = absl::Seconds(30);
+
 // One reading of a runner's two clocks. The wall clock may be set at any time.
 struct JobTime {
+  // What the cluster's clocks say about `wall`. The Scheduler sets it.
+  enum class Trust : uint8_t {
+    kUnchecked,  // it may be ahead, so nothing is recorded
+    kDisputed,   // it may be behind
+    kAccepted,
+  };
+
   FastInstant fast;
   absl::Time wall;
+  Trust trust = Trust::kAccepted;
 };
 
 // The driver reports the end of the run, and later that of all its processes.

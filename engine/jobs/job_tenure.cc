@@ -174,6 +174,11 @@ bool JobTenure::StepIdle(const Context& context) {
     Resign(context, "the clock of this host was set");
     return true;
   }
+  if (now.trust == JobTime::Trust::kUnchecked) {
+    stuck_at_ = std::min(stuck_at_, now.fast + job.policy.ttl);
+    due_ = FastInstant::Never();
+    return false;
+  }
   due_ = std::max(not_before_, StatusAwaitedUntil(context));
   if (due_ > now.fast) return false;
   const std::optional<TickLedger::Move> pass =
@@ -194,16 +199,22 @@ bool JobTenure::StepIdle(const Context& context) {
   if (!HoldsBackTicks(job, retry_at))
     next = std::min(next, plan().next() + job.delay());
   due_ = now.fast + (next - now.wall);
-  if (plan().last() <= now.wall + kClockErrorMax) return false;
+  const bool is_disputed = now.trust == JobTime::Trust::kDisputed;
+  if (plan().last() <= now.wall + kClockErrorMax && !is_disputed) return false;
   // This clock may be the wrong one, so a standby gets its turn.
   due_ = std::min(due_, began_ + job.policy.ttl);
   if (due_ > now.fast) return false;
+  if (plan().last() <= now.wall + kClockErrorMax) {
+    End(context, {});
+    return true;
+  }
   const absl::Time last =
       absl::FromUnixSeconds(absl::ToUnixSeconds(plan().last()));
-  End(context, {.warning = absl::StrCat(
-                    "warning: the last tick of ", key_, " is ", InWords(last),
-                    ", which is ahead of this host's clock; no earlier tick "
-                    "runs, so check the clocks")});
+  End(context,
+      {.warning = absl::StrCat(
+           "warning: the last tick of ", key_, " is ", InWords(last),
+           ", which is in the future; no earlier tick runs, because it "
+           "may have run already, so check the clocks")});
   return true;
 }
 
@@ -253,8 +264,7 @@ std::optional<absl::Time> JobTenure::FindRetryTime(const Context& context) {
 
 void JobTenure::Describe(const Context& context) {
   const JobOptions& job = context.job;
-  const std::optional<absl::Time> restart =
-      plan().FindRestart(context.now.wall);
+  const std::optional<absl::Time> restart = ledger_.FindRestart(context.now);
   absl::Time next =
       (restart.has_value() ? job.schedule.After(*restart) : plan().next()) +
       job.delay();
@@ -296,6 +306,7 @@ void JobTenure::OnConfirmed(const Context& context, const Answer& lock) {
   }
   if (lock.locks.empty() || lock.locks.front().token != lease_.token())
     return lease_.NoteLost();
+  if (has_clock_stepped_) return Enter(State::kIdle);
   if (run_.has_value() && may_hand_over_ && status_.has_inherited()) {
     const JobStatus& status = status_.status();
     const JobRun* const last = status.last();

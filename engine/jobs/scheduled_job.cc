@@ -19,8 +19,6 @@ constexpr absl::Duration kReleaseWaitMax = absl::Seconds(5);
 // A new runner has rewritten the record by the first inspection.
 constexpr absl::Duration kFirstInspection = absl::Seconds(2);
 constexpr absl::Duration kInspectionInterval = absl::Minutes(1);
-// A standby that noticed an old step only at its grant would delay a failover.
-constexpr absl::Duration kClockCheckInterval = absl::Seconds(1);
 
 // Only a first record lets a later runner count these ticks, so the log may be
 // their only trace.
@@ -207,14 +205,13 @@ void ScheduledJob::OnLockUnused() {
   if (tenure_.has_value()) tenure_->OnLockUnused();
 }
 
-// A clock that has been set may be wrong, and a tick from the future would stop
-// the job on all hosts. So the others get the job for one lease.
+// A tenure has planned by the former time. And if the cluster reports no
+// clocks, the new time may be wrong. So the others get the job for one lease.
 void ScheduledJob::CheckClock(const JobTime& now, JobPort& port) {
   const absl::Duration offset =
       now.wall - absl::FromUnixNanos(now.fast.nanoseconds());
   const absl::Duration step =
       offset - std::exchange(clock_offset_, offset).value_or(offset);
-  clock_checked_at_ = now.fast;
   if (absl::AbsDuration(step) <= kClockErrorMax) return;
   stays_out_until_ = now.fast + options_.policy.ttl;
   // A machine may set its clock by years just after it has booted.
@@ -268,8 +265,6 @@ void ScheduledJob::Advance(const JobTime& now, JobPort& port) {
 
 FastInstant ScheduledJob::NextDeadline() const {
   if (tenure_.has_value()) return tenure_->NextDeadline();
-  if (state_ == State::kStandby)
-    return std::min(due_, clock_checked_at_ + kClockCheckInterval);
   if (state_ != State::kPaused) return due_;
   if (stop_by_.has_value() || is_running_) return FastInstant::Never();
   return std::max(due_, stays_out_until_);

@@ -81,8 +81,7 @@ class ScheduledJob {
   absl::Duration pause_;     // after the release
   bool is_running_ = false;  // also without the lock, if the driver allows that
   std::optional<absl::Duration> clock_offset_;  // of the wall clock
-  FastInstant clock_checked_at_;
-  FastInstant stays_out_until_;  // after a step of that clock
+  FastInstant stays_out_until_;                 // after a step of that clock
   std::string last_warning_;
 };
 

@@ -17,6 +17,9 @@ constexpr absl::Duration kWatchWait = absl::Seconds(30);
 constexpr absl::Duration kWatchPause = absl::Milliseconds(100);
 constexpr absl::Duration kWatchDenialPause = absl::Minutes(1);
 constexpr absl::Duration kPollInterval = absl::Seconds(1);
+// Ticks may be waiting for the first comparison of the clocks.
+constexpr absl::Duration kUrgentComparisonPause = absl::Milliseconds(100);
+constexpr absl::Duration kComparisonFailurePause = absl::Seconds(2);
 
 }  // namespace
 
@@ -28,9 +31,10 @@ void Scheduler::ForEachJob(const JobTime& now, const auto& tell) {
   }
 }
 
-void Scheduler::Configure(const JobTime& now, std::vector<JobOptions> jobs,
+void Scheduler::Configure(const JobTime& host, std::vector<JobOptions> jobs,
                           const std::set<std::string>& belated) {
   if (is_stopped_) return;
+  const JobTime now = clock_.Correct(host);
   const bool is_reload = std::exchange(is_configured_, true);
   std::set<std::string> names;
   for (JobOptions& options : jobs) {
@@ -43,12 +47,14 @@ void Scheduler::Configure(const JobTime& now, std::vector<JobOptions> jobs,
           name, Entry{ScheduledJob(now, std::move(options), host_, is_added)});
     }
   }
+  KeepComparing(now.fast);
   ForEachJob(now, [&](const std::string& name, ScheduledJob& job) {
     if (!names.contains(name)) job.Remove(now, port_);
   });
 }
 
-void Scheduler::Stop(const JobTime& now, absl::Duration drain) {
+void Scheduler::Stop(const JobTime& host, absl::Duration drain) {
+  const JobTime now = clock_.Correct(host);
   is_stopped_ = true;
   ForEachJob(now, [&](const std::string& /*name*/, ScheduledJob& job) {
     job.Stop(now.fast + drain, port_);
@@ -69,9 +75,11 @@ void Scheduler::Settle(const JobTime& now, Jobs::iterator job) {
   KeepWatching(now.fast);
 }
 
-void Scheduler::OnAnswer(const JobTime& now, RequestId request,
+void Scheduler::OnAnswer(const JobTime& host, RequestId request,
                          const Answer& answer) {
   const JobPort::Asker asker = port_.Take(request);
+  if (request == comparison_) return OnClocks(host, asker.job, answer);
+  const JobTime now = clock_.Correct(host);
   if (request == watch_) return OnEvents(now, answer);
   const auto job = jobs_.find(asker.job);
   if (job != jobs_.end() &&
@@ -83,38 +91,41 @@ void Scheduler::OnAnswer(const JobTime& now, RequestId request,
     port_.Submit(asker.job, ReleaseRequest{asker.acquired_key, answer.token});
 }
 
-void Scheduler::OnNotice(const JobTime& now, const NotifyHolder& notice) {
+void Scheduler::OnNotice(const JobTime& host, const NotifyHolder& notice) {
   const auto job = jobs_.find(absl::StripPrefix(notice.key, kCronPrefix));
   if (job == jobs_.end()) return;
   job->second.job.OnNotice(notice);
-  Settle(now, job);
+  Settle(clock_.Correct(host), job);
 }
 
-void Scheduler::OnRunEnded(const JobTime& now, absl::string_view job,
+void Scheduler::OnRunEnded(const JobTime& host, absl::string_view job,
                            int exit_code, RunEnd end) {
   const auto found = jobs_.find(job);
   if (found == jobs_.end()) return;
+  const JobTime now = clock_.Correct(host);
   found->second.job.OnRunEnded(now, exit_code, end, port_);
   Settle(now, found);
 }
 
-void Scheduler::OnForcedEnd(const JobTime& now, const std::string& job,
+void Scheduler::OnForcedEnd(const JobTime& host, const std::string& job,
                             const ForcedEnd& end) {
   port_.Trace(job, end.ToString());
   const auto found = jobs_.find(job);
   if (found == jobs_.end()) return;
   found->second.job.OnForcedEnd(end);
-  Settle(now, found);
+  Settle(clock_.Correct(host), found);
 }
 
-void Scheduler::OnLockUnused(const JobTime& now, absl::string_view job) {
+void Scheduler::OnLockUnused(const JobTime& host, absl::string_view job) {
   const auto found = jobs_.find(job);
   if (found == jobs_.end()) return;
   found->second.job.OnLockUnused();
-  Settle(now, found);
+  Settle(clock_.Correct(host), found);
 }
 
-void Scheduler::OnTime(const JobTime& now) {
+void Scheduler::OnTime(const JobTime& host) {
+  const JobTime now = clock_.Correct(host);
+  KeepComparing(now.fast);
   while (!timers_.empty() && timers_.begin()->first <= now.fast)
     Settle(now, jobs_.find(timers_.begin()->second));
   if (poll_at_ <= now.fast) {
@@ -131,7 +142,7 @@ FastInstant Scheduler::NextDeadline() const {
   FastInstant next =
       timers_.empty() ? FastInstant::Never() : timers_.begin()->first;
   if (locks_ > 0 && watch_ == RequestId()) next = std::min(next, watch_at_);
-  return std::min(next, poll_at_);
+  return std::min({next, poll_at_, NextComparison()});
 }
 
 void Scheduler::CheckInvariants() const {
@@ -193,6 +204,41 @@ void Scheduler::OnEvents(const JobTime& now, const Answer& answer) {
     job->second.job.OnStatusChanged(event.text);
     Settle(now, job);
   }
+}
+
+FastInstant Scheduler::NextComparison() const {
+  if (comparison_ != RequestId() || jobs_.empty() || is_stopped_)
+    return FastInstant::Never();
+  if (locks_ > 0 && !clock_.is_checked())
+    return compared_at_ + kUrgentComparisonPause;
+  return std::max(clock_.due(), compare_not_before_);
+}
+
+// Any read has the clocks. The process may read the key of a lock that it has.
+void Scheduler::KeepComparing(FastInstant now) {
+  if (NextComparison() > now) return;
+  auto job = std::ranges::find_if(
+      jobs_, [](const auto& entry) { return entry.second.has_lock; });
+  if (job == jobs_.end()) job = jobs_.begin();
+  compared_at_ = now;
+  comparison_ =
+      port_.Submit(job->first, GetRequest{.key = kCronPrefix + job->first});
+}
+
+void Scheduler::OnClocks(const JobTime& host, const std::string& job,
+                         const Answer& answer) {
+  comparison_ = RequestId();
+  if (answer.outcome != Outcome::kOk) {
+    compare_not_before_ = host.fast + kComparisonFailurePause;
+    return;
+  }
+  const JobTime before = clock_.Correct(host);
+  std::string verdict = clock_.Compare(host, compared_at_, answer.voter_clocks);
+  if (!verdict.empty())
+    port_.out().messages.push_back({job, std::move(verdict)});
+  const JobTime now = clock_.Correct(host);
+  if (now.wall == before.wall && now.trust == before.trust) return;
+  ForEachJob(now, [](const std::string& /*name*/, ScheduledJob& /*job*/) {});
 }
 
 }  // namespace cachalot

@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "engine/jobs/job_options.h"
 #include "engine/jobs/job_port.h"
+#include "engine/jobs/schedule_clock.h"
 #include "engine/jobs/scheduled_job.h"
 #include "engine/types/action.h"
 #include "engine/types/lock_event.h"
@@ -26,7 +27,8 @@ namespace cachalot {
 //
 // It does no I/O and reads no clock. The driver passes its requests to a
 // LeaseHolder or a member, ends a job's processes before the validity of its
-// lock ends, and carries out output() after each call. A copyable value.
+// lock ends, and carries out output() after each call. Each call takes the time
+// of the host, which may be wrong. A copyable value.
 class Scheduler {
  public:
   explicit Scheduler(std::string host) : host_(std::move(host)) {}
@@ -36,23 +38,23 @@ class Scheduler {
   // with its next tick, unless it is among `belated`: the jobs that the first
   // call would have had if the driver had been able to load them.
   // REQUIRES: their names differ.
-  void Configure(const JobTime& now, std::vector<JobOptions> jobs,
+  void Configure(const JobTime& host, std::vector<JobOptions> jobs,
                  const std::set<std::string>& belated = {});
   // Releases all locks. A current run has `drain` to finish.
-  void Stop(const JobTime& now, absl::Duration drain);
+  void Stop(const JobTime& host, absl::Duration drain);
 
-  void OnAnswer(const JobTime& now, RequestId request, const Answer& answer);
-  void OnNotice(const JobTime& now, const NotifyHolder& notice);
-  void OnRunEnded(const JobTime& now, absl::string_view job, int exit_code,
+  void OnAnswer(const JobTime& host, RequestId request, const Answer& answer);
+  void OnNotice(const JobTime& host, const NotifyHolder& notice);
+  void OnRunEnded(const JobTime& host, absl::string_view job, int exit_code,
                   RunEnd end = RunEnd::kFinished);
   // The driver has ended processes of a run. It reports that before
   // OnLockUnused(), so that the status can still be written.
-  void OnForcedEnd(const JobTime& now, const std::string& job,
+  void OnForcedEnd(const JobTime& host, const std::string& job,
                    const ForcedEnd& end);
   // No process of the job needs the lock any more.
-  void OnLockUnused(const JobTime& now, absl::string_view job);
+  void OnLockUnused(const JobTime& host, absl::string_view job);
 
-  void OnTime(const JobTime& now);
+  void OnTime(const JobTime& host);
   FastInstant NextDeadline() const;
   SchedulerOutput& output() { return port_.out(); }
 
@@ -76,6 +78,10 @@ class Scheduler {
   void ForEachJob(const JobTime& now, const auto& tell);
   void KeepWatching(FastInstant now);
   void OnEvents(const JobTime& now, const Answer& answer);
+  FastInstant NextComparison() const;
+  void KeepComparing(FastInstant now);
+  void OnClocks(const JobTime& host, const std::string& job,
+                const Answer& answer);
 
   std::string host_;
   JobPort port_;
@@ -91,6 +97,12 @@ class Scheduler {
   RequestId watch_;  // that is open
   FastInstant watch_at_;
   FastInstant poll_at_ = FastInstant::Never();
+
+  // One read shows the voters' clocks for all jobs.
+  ScheduleClock clock_;
+  RequestId comparison_;  // that is open
+  FastInstant compared_at_;
+  FastInstant compare_not_before_;  // after a failure
 };
 
 }  // namespace cachalot

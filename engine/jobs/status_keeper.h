@@ -14,9 +14,6 @@
 
 namespace cachalot {
 
-// Two clocks that differ by more are not both right.
-inline constexpr absl::Duration kClockErrorMax = absl::Seconds(30);
-
 // The runner's side of a JobStatus. It writes all of the runner's part each
 // time, under the lock of the status, so the next write makes up for one that
 // has failed.

@@ -50,7 +50,7 @@ TickLedger::TickLedger(const Context& context, absl::string_view record,
   if (load.added_at.has_value())
     Exclude({load.removed_at - delay, std::min(*load.added_at, now) - delay,
              JobDrop::kDisabled});
-  if (LacksRecord(now)) {
+  if (LacksRecord(context.now)) {
     AccountThrough(context,
                    std::max(load.loaded_at - delay,
                             load.known_record.value_or(absl::UnixEpoch())));
@@ -61,8 +61,16 @@ TickLedger::TickLedger(const Context& context, absl::string_view record,
   AccountThrough(context, plan_.last());
 }
 
-bool TickLedger::LacksRecord(absl::Time now) const {
-  return plan_.last() > now + TickPlan::kLeadMax;
+// A clock that may be behind must not void the record, or ticks would repeat.
+absl::Time TickLedger::BoundByRecord(const JobTime& now) const {
+  return now.trust == JobTime::Trust::kAccepted ||
+                 plan_.last() == absl::InfiniteFuture()
+             ? now.wall
+             : std::max(now.wall, plan_.last());
+}
+
+bool TickLedger::LacksRecord(const JobTime& now) const {
+  return plan_.last() > BoundByRecord(now) + TickPlan::kLeadMax;
 }
 
 void TickLedger::Reconfigure(const Context& context) {
@@ -172,7 +180,7 @@ bool TickLedger::FollowOlderRelease(const Context& context,
 std::optional<TickLedger::Move> TickLedger::FindPass(const Context& context,
                                                      bool is_running) const {
   if (const auto excluded = FindExcluded(context, is_running)) return excluded;
-  if (const auto restart = plan_.FindRestart(context.now.wall))
+  if (const auto restart = FindRestart(context.now))
     return Move{*restart, JobDrop::kChanged};
   // A runner that is idle passes over late ticks when it records a later one.
   const absl::Time now = context.now.wall - context.job.delay();
@@ -203,8 +211,7 @@ void TickLedger::Begin(const Context& context, const Move& move) {
   CHECK(!has_open_move()) << job.name;
   const absl::Time through = move.starts ? JustBefore(move.to) : move.to;
   OpenMove& open = open_.emplace(OpenMove{move, plan_});
-  absl::Time counted =
-      LacksRecord(now.wall) ? accounted_through_ : plan_.last();
+  absl::Time counted = LacksRecord(now) ? accounted_through_ : plan_.last();
   const auto pass = [&](JobDrop ticks, const char* reason) {
     if (ticks.count == 0) return;
     counted = std::max(counted, ticks.last);
@@ -220,7 +227,7 @@ void TickLedger::Begin(const Context& context, const Move& move) {
   // nothing shows whether they have run. This process has waited for them.
   if (!move.starts) {
     const char* reason = JobDrop::kChanged;
-    if (LacksRecord(now.wall)) {
+    if (LacksRecord(now)) {
       reason = load_.known_record.has_value() ? JobDrop::kUnreported
                                               : JobDrop::kMissed;
     }

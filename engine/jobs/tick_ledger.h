@@ -70,6 +70,10 @@ class TickLedger {
   // Returns whether the plan has changed.
   bool Inherit(const Context& context, JobStatus& stored);
 
+  // As TickPlan::FindRestart().
+  std::optional<absl::Time> FindRestart(const JobTime& now) const {
+    return plan_.FindRestart(BoundByRecord(now));
+  }
   // The move that is due although it starts no tick.
   std::optional<Move> FindPass(const Context& context, bool is_running) const;
   // REQUIRES: no move is open.
@@ -105,7 +109,8 @@ class TickLedger {
   JobDrop FindUnreported(const Context& context, const JobStatus& stored);
   bool FollowOtherSchedule(const Context& context, const JobStatus& stored);
   bool FollowOlderRelease(const Context& context, const JobStatus& stored);
-  bool LacksRecord(absl::Time now) const;
+  absl::Time BoundByRecord(const JobTime& now) const;
+  bool LacksRecord(const JobTime& now) const;
   void Exclude(const Exclusion& exclusion);
   std::optional<Move> FindExcluded(const Context& context,
                                    bool is_running) const;

@@ -123,6 +123,37 @@ void FindARecordAhead(JobScene& scene) {
   RunTick(scene, ahead - absl::Hours(4));
 }
 
+// The runner's machine, which may also have a voter, boots with a wrong clock.
+void StartWithAWrongClock(JobScene& scene) {
+  const absl::Duration error =
+      scene.chance.Pick(
+          std::vector{absl::Seconds(20), absl::Hours(1), absl::Hours(100)}) *
+      scene.chance.Pick(std::vector{1, -1});
+  ClockErrors errors = {
+      .voter = error * scene.chance.Pick(std::vector{0, 1}),
+      .is_of_leader = scene.chance.Happens(Rate::Percent(50))};
+  const auto start = [&](size_t place, absl::Duration own_error) {
+    errors.runner = own_error;
+    scene.stage.StartRunner(place, {scene.job}, absl::ZeroDuration(), errors);
+  };
+  const auto demand_due_tick = [&scene](size_t place, absl::Duration bound) {
+    return scene.AwaitRunOn(place, bound + JobScene::kInterval) &&
+           scene.Demand(scene.runs().back().order.tick >
+                            scene.stage.wall() - 2 * JobScene::kInterval,
+                        "the tick that is due runs");
+  };
+  start(0, error);
+  if (!demand_due_tick(0, JobScene::kLease)) return;
+  scene.DemandLines("so jobs follow the cluster's clock", 1);
+  start(1, absl::ZeroDuration());
+  scene.stage.runner(0).Stop(absl::Seconds(1));
+  if (!demand_due_tick(1, absl::ZeroDuration())) return;
+  // Now the wrong clock meets a record.
+  start(2, error);
+  scene.stage.runner(1).Stop(absl::Seconds(1));
+  demand_due_tick(2, JobScene::kLease);
+}
+
 }  // namespace
 
 std::vector<JobEpisode> ListCalendarEpisodes() {
@@ -130,7 +161,8 @@ std::vector<JobEpisode> ListCalendarEpisodes() {
           {"second-outage", MissTicks},
           {"edit", EditDuringAnOutage},
           {"two-edits", EditTwice},
-          {"record-ahead", FindARecordAhead}};
+          {"record-ahead", FindARecordAhead},
+          {"wrong-clock", StartWithAWrongClock}};
 }
 
 }  // namespace cachalot::sim

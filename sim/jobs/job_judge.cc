@@ -4,8 +4,15 @@
 #include "absl/strings/str_cat.h"
 
 namespace cachalot::sim {
+namespace {
 
-Complaint JobJudge::Check(const SimulatedRun& run, const JobPolicy& policy) {
+// What the manual allows for a wrong clock whose comparison is answered late.
+constexpr absl::Duration kEarlyStartMax = absl::Seconds(7);
+
+}  // namespace
+
+Complaint JobJudge::Check(const SimulatedRun& run, const JobPolicy& policy,
+                          absl::Time now) {
   const StartRun& order = run.order;
   const auto complain = [&order](const char* what) {
     return absl::StrCat("attempt ", order.attempt, " of tick ",
@@ -14,6 +21,8 @@ Complaint JobJudge::Check(const SimulatedRun& run, const JobPolicy& policy) {
   };
   if (run.valid_until <= run.start)
     return complain("starts without a valid lock");
+  if (order.tick > now + kEarlyStartMax)
+    return complain("starts before it is due");
   if (order.attempt > 1 + policy.retries)
     return complain("exceeds the retries");
   int64_t triggers_left = triggers_[order.job];

@@ -41,12 +41,14 @@ struct SimulatedRun {
 };
 
 // Checks each run against the earlier ones of its job (engine/jobs/README.md,
-// J1 to J3).
+// J1 to J4).
 class JobJudge {
  public:
   using Runs = std::deque<SimulatedRun>;
 
-  Complaint Check(const SimulatedRun& run, const JobPolicy& policy);
+  // `now` is what a right wall clock shows.
+  Complaint Check(const SimulatedRun& run, const JobPolicy& policy,
+                  absl::Time now);
   // The reference stays valid.
   SimulatedRun& Add(const SimulatedRun& run) {
     return runs_[run.order.job].emplace_back(run);

@@ -48,7 +48,7 @@ void JobStage::Close() {
 }
 
 void JobStage::StartRunner(size_t place, const std::vector<JobOptions>& jobs,
-                           absl::Duration skew_max) {
+                           absl::Duration skew_max, ClockErrors errors) {
   Chance chance(choices_, "job-runner", ++started_runners_);
   const auto rate = chance.Around0(-100, 100);
   ApplicationOptions options = {
@@ -59,11 +59,11 @@ void JobStage::StartRunner(size_t place, const std::vector<JobOptions>& jobs,
   runners_[place].reset();
   runners_[place] = std::make_unique<RunnerProcess>(
       RunnerProcess::Shared{world_, simulation_.judge(), clients_, judge_,
-                            habits_},
+                            habits_, wall_shift_},
       absl::StrCat("host", place), options,
       Chance(choices_, "job-runs", started_runners_));
-  runners_[place]->SetClockError(
-      wall_shift_ + chance.Between(absl::ZeroDuration(), skew_max));
+  errors.runner += chance.Between(absl::ZeroDuration(), skew_max);
+  runners_[place]->SetClockErrors(errors);
   runners_[place]->Configure(jobs);
 }
 

@@ -40,9 +40,10 @@ class JobStage {
   void Close();
 
   // Kills the runner that has this place. Its host is "hostPLACE", and its wall
-  // clock is ahead by up to `skew_max`.
+  // clock is ahead by up to `skew_max` more than `errors` says.
   void StartRunner(size_t place, const std::vector<JobOptions>& jobs,
-                   absl::Duration skew_max = absl::ZeroDuration());
+                   absl::Duration skew_max = absl::ZeroDuration(),
+                   ClockErrors errors = {});
   void KillRunner(size_t place) { runners_.erase(place); }
   RunnerProcess& runner(size_t place) { return *runners_.at(place); }
   // Drains and removes all runners, which must leave no request open. Returns

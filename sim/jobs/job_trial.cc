@@ -219,19 +219,25 @@ void JobTrial::FailARunner() {
   simulation_.Wait(kFailoverBound);
 }
 
-// A clock that stays ahead for longer than a lease stops the job (J4).
+// One machine has a runner, a voter or both.
 void JobTrial::SetAClock() {
-  RunnerProcess& runner = stage_.runner(chance_.Below(runner_count_));
-  const absl::Duration step = chance_.Between(absl::Minutes(1), absl::Hours(2));
-  if (chance_.Happens(Rate::Percent(50))) {
-    runner.SetClockError(step);
-    Observe("a clock is ahead", ttl_ / 2, LongBound());
-  } else {
-    runner.SetClockError(-step);
-    Observe("a clock is behind", LongBound() + absl::Seconds(4), LongBound());
+  const size_t wrong = chance_.Below(runner_count_ + 1);
+  const absl::Duration step =
+      chance_.Between(absl::Seconds(10), absl::Hours(6)) *
+      chance_.Pick(std::vector{1, -1});
+  const bool has_voter =
+      wrong == runner_count_ || chance_.Happens(Rate::Percent(50));
+  const bool leads = chance_.Happens(Rate::Percent(50));
+  for (size_t place = 0; place < runner_count_; ++place) {
+    stage_.runner(place).SetClockErrors(
+        {.runner = place == wrong ? step : absl::ZeroDuration(),
+         .voter = has_voter ? step : absl::ZeroDuration(),
+         .is_of_leader = leads});
   }
-  runner.SetClockError(absl::ZeroDuration());
-  Recover();
+  Observe("a clock is set", LongBound() + absl::Seconds(4), kFailoverBound);
+  for (size_t place = 0; place < runner_count_; ++place)
+    stage_.runner(place).SetClockErrors({});
+  Observe("the clock is right again", absl::Seconds(6), kFailoverBound);
 }
 
 void JobTrial::RestartARunner() {
@@ -289,8 +295,8 @@ void JobTrial::RunStorm() {
           chance_.Between(absl::ZeroDuration(), ttl_ * 3 / 2));
     if (fault == 2) world_.Pause(host);
     if (fault == 3)
-      stage_.runner(place).SetClockError(
-          chance_.Between(-absl::Seconds(2), absl::Seconds(2)));
+      stage_.runner(place).SetClockErrors(
+          {chance_.Between(-absl::Seconds(2), absl::Seconds(2))});
     if (fault == 4) {
       const std::string& job = chance_.Pick(jobs_).options.name;
       stage_.Trigger(job);
@@ -300,7 +306,7 @@ void JobTrial::RunStorm() {
   }
   clients_.set_misfortune(nullptr);
   for (size_t place = 0; place < runner_count_; ++place)
-    stage_.runner(place).SetClockError(absl::ZeroDuration());
+    stage_.runner(place).SetClockErrors({});
   simulation_.Wait(ttl_ * 3 / 2);
   Recover();
 }

@@ -26,9 +26,22 @@ RunnerProcess::~RunnerProcess() {
   shared_.clients.Kill(shared_.world, id_);
 }
 
+absl::Time RunnerProcess::RightTime() const {
+  return shared_.world.wall_time() + kWallLead + shared_.wall_shift;
+}
+
+// The members' own clocks begin in 1970, and so cannot be set back.
+void RunnerProcess::ShiftClocks(std::vector<int64_t>& voter_clocks) const {
+  if (voter_clocks.empty()) return;
+  for (int64_t& clock : voter_clocks)
+    clock += absl::ToInt64Nanoseconds(kWallLead + shared_.wall_shift);
+  (clock_errors_.is_of_leader ? voter_clocks.back() : voter_clocks.front()) +=
+      absl::ToInt64Nanoseconds(clock_errors_.voter);
+}
+
 JobTime RunnerProcess::Now() const {
   return {FastInstant::FromNanoseconds(clock_.At(shared_.world.now())),
-          shared_.world.wall_time() + kWallLead + clock_error_};
+          RightTime() + clock_errors_.runner};
 }
 
 RealInstant RunnerProcess::When(FastInstant instant) const {
@@ -61,7 +74,8 @@ void RunnerProcess::Wake() {
 void RunnerProcess::Hear(const Notice& notice) {
   has_news_ = true;
   if (const auto* const answered = std::get_if<AnswerRequest>(&notice.what)) {
-    const Answer& answer = answered->answer;
+    Answer answer = answered->answer;
+    ShiftClocks(answer.voter_clocks);
     if (answer.outcome == Outcome::kOk && answer.lease_end != FastInstant())
       valid_until_.try_emplace(answer.token, When(answer.lease_end));
     const Sent sent = requests_.extract(answered->request).mapped();
@@ -181,7 +195,7 @@ void RunnerProcess::Start(const StartRun& order) {
   if (processes.is_daemon && chance_.Happens(Rate::Percent(50)))
     processes.second_delay = absl::InfiniteDuration();
   if (const Complaint complaint =
-          shared_.jobs.Check(run, policies_.at(order.job)))
+          shared_.jobs.Check(run, policies_.at(order.job), RightTime()))
     shared_.judge.Complain(shared_.world, HostId(1), *complaint);
   live_.push_back(
       {SimulatedWatchdog(&shared_.jobs.Add(run), clock_, processes)});

@@ -27,6 +27,13 @@ struct RunHabits {
   Rate is_killed = Rate::Percent(40);
 };
 
+// By how much wall clocks are ahead.
+struct ClockErrors {
+  absl::Duration runner;
+  absl::Duration voter;  // of one of them
+  bool is_of_leader = false;
+};
+
 // A fault of one kind of request, which no fault of a connection singles out.
 struct Obstacle {
   std::function<bool(const Request&)> affects;  // null: none
@@ -48,6 +55,7 @@ class RunnerProcess : private Application::Program {
     ClientWorld& clients;
     JobJudge& jobs;
     const RunHabits& habits;
+    absl::Duration wall_shift;  // of all right clocks, against the world's
   };
 
   RunnerProcess(const Shared& shared, std::string host,
@@ -60,7 +68,7 @@ class RunnerProcess : private Application::Program {
   void Configure(const std::vector<JobOptions>& jobs);
   void Stop(absl::Duration drain);
   void Pause(absl::Duration time);
-  void SetClockError(absl::Duration error) { clock_error_ = error; }
+  void SetClockErrors(const ClockErrors& errors) { clock_errors_ = errors; }
   bool has_ended() const { return scheduler_.has_ended(); }
   void set_obstacle(Obstacle obstacle) { obstacle_ = std::move(obstacle); }
   // As if fork() failed from now on.
@@ -91,6 +99,8 @@ class RunnerProcess : private Application::Program {
   void Check(const Live& live) const;
   void ReportEnds();
   void Wake();
+  void ShiftClocks(std::vector<int64_t>& voter_clocks) const;
+  absl::Time RightTime() const;
   JobTime Now() const;
   RealInstant When(FastInstant instant) const;
 
@@ -100,7 +110,7 @@ class RunnerProcess : private Application::Program {
   const ApplicationId id_;
   Chance chance_;
   Scheduler scheduler_;
-  absl::Duration clock_error_;
+  ClockErrors clock_errors_;
   std::map<std::string, JobPolicy> policies_;
   std::map<RequestId, Sent> requests_;  // by the holder's id
   Obstacle obstacle_;

@@ -219,6 +219,16 @@ sh_test(
 )
 
 sh_test(
+    name = "wrong_clock_test",
+    srcs = ["wrong_clock_test.py"],
+    data = [
+        ":odd_machine.so",
+        "//tests/released:survey.py",
+        "//tools:cachalot",
+    ],
+)
+
+sh_test(
     name = "crontab_files_test",
     srcs = ["crontab_files_test.py"],
     data = [

@@ -143,7 +143,10 @@ mutants(
                 "run_outlives_its_runner",
                 "stopped_run_gets_only_the_grace",
             ],
-            "//engine/jobs:scheduled_job.cc": ["stepped_clock_is_trusted"],
+            "//engine/jobs:schedule_clock.cc": [
+                "latest_voter_sets_the_time",
+                "wrong_clock_runs_a_future_tick",
+            ],
             "//engine/jobs:status_keeper.cc": ["resume_runs_retired_ticks"],
             "//engine/lifecycle:departure.cc": [
                 "last_leavers_wait_for_somebody_to_stay",
@@ -1004,8 +1007,9 @@ mutants(
                 "runner_behind_the_record_stays",
                 "stuck_runner_keeps_the_lock",
                 "trigger_runs_unclaimed",
+                "unchecked_clock_runs_a_tick",
             ],
-            "//engine/jobs:scheduled_job.cc": ["standby_notices_a_step_late"],
+            "//engine/jobs:scheduled_job.cc": ["stepped_clock_is_trusted"],
             "//engine/jobs:tick_plan.cc": ["edit_drops_a_shared_tick"],
         },
         "//tests/engine/node:leader_placement_test": {

@@ -17,8 +17,10 @@ Answer JobRig::EventsFrom(size_t first) const {
   return answer;
 }
 
-JobRig::Host& JobRig::AddHost(std::vector<JobOptions> jobs) {
+JobRig::Host& JobRig::AddHost(std::vector<JobOptions> jobs,
+                              absl::Duration clock_error) {
   Host& host = hosts_.emplace_back(absl::StrCat("host", hosts_.size() + 1));
+  host.clock_error = clock_error;
   host.scheduler.Configure(TimeAt(host), std::move(jobs));
   RunUntil(0);
   return host;
@@ -116,6 +118,9 @@ Answer JobRig::Apply(const Request& body) {
     answer.locks = {{.token = lock.token, .owner = lock.holder.owner}};
     for (const Caller& waiter : lock.waiters)
       answer.waiters.push_back({.owner = waiter.owner});
+    for (const absl::Duration error : voter_errors)
+      answer.voter_clocks.push_back(
+          absl::ToUnixNanos(AtSecond(0) + now_ + error));
   } else if (const auto* const write = std::get_if<SetValueRequest>(&body)) {
     CHECK(locks_[write->key].token == write->token);
     Store(write->key, write->value);

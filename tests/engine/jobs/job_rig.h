@@ -45,7 +45,8 @@ class JobRig {
     return absl::FromUnixSeconds(1'800'000'000 + second);
   }
 
-  Host& AddHost(std::vector<JobOptions> jobs);
+  Host& AddHost(std::vector<JobOptions> jobs,
+                absl::Duration clock_error = absl::ZeroDuration());
   JobTime TimeAt(const Host& host) const;
   void RunUntil(double second);
   void EndRun(Run& run, int exit_code, bool leaves_processes = false);
@@ -60,6 +61,8 @@ class JobRig {
   void Revoke(const std::string& key);
 
   std::deque<Run> runs;
+  // Of each voter's clock. Empty: the leader reports none, as that of 0.13.0.
+  std::vector<absl::Duration> voter_errors;
   // Nothing: a run lasts until EndRun().
   std::optional<int> exit_code = 0;
   std::function<std::optional<Fault>(const Request&)> fault;

@@ -1,6 +1,7 @@
 #include "engine/jobs/scheduled_job.h"
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "engine/jobs/scheduler.h"
@@ -20,7 +21,11 @@ class ScheduledJobTest : public JobPortTest {
  protected:
   SchedulerOutput& out() override { return scheduler_.output(); }
 
-  void Configure() { scheduler_.Configure(now_, {job_}); }
+  void Configure() {
+    scheduler_.Configure(now_, {job_});
+    if (!std::exchange(is_configured_, true)) AnswerComparison();
+  }
+  void AnswerComparison() { Reply<GetRequest>({.outcome = Outcome::kOk}); }
   void Wake(double second) {
     now_ = Clocks(second);
     if (scheduler_.NextDeadline() <= now_.fast) scheduler_.OnTime(now_);
@@ -49,6 +54,7 @@ class ScheduledJobTest : public JobPortTest {
     Reply<WatchRequest>(answer, kStatusKey);
   }
 
+  bool is_configured_ = false;
   std::string status_;
   Scheduler scheduler_{"host"};
 };
@@ -117,6 +123,7 @@ TEST_F(ScheduledJobTest, OnlyAStandbyWarnsAndOnlyOfARunnersOtherSchedule) {
     Reply<GetRequest>(answer);
   }
   Wake(second + 59);
+  AnswerComparison();
   EXPECT_FALSE(Asks<GetRequest>(kKey));
   Wake(second + 60);
   BecomeRunner();

@@ -104,7 +104,7 @@ TEST_F(SchedulerTest, AnIdleJobWritesOnceAndRenewsWithAllOthers) {
   EXPECT_EQ(Status().next_tick, AtSecond(60));
   EXPECT_EQ(Status().last(), nullptr);
   EXPECT_EQ(TimesOf<SetValueRequest>().size(), 4U);
-  EXPECT_LE(TimesOf<GetRequest>().size(), 6U);
+  EXPECT_LE(TimesOf<GetRequest>().size(), 8U);
   const std::vector<absl::Duration> renewals = TimesOf<RenewRequest>();
   EXPECT_EQ(renewals.size(), 32U);
   EXPECT_EQ(std::set(renewals.begin(), renewals.end()).size(), 16U);
@@ -932,10 +932,82 @@ TEST_F(SchedulerTest, ARunnerWhoseClockIsBehindTheRecordGivesWay) {
   late.scheduler.Configure(TimeAt(late), {Job()});
   RunUntil(40);
   EXPECT_EQ(Status().next_tick, AtSecond(60));
-  EXPECT_THAT(late.messages, Says("ahead of this host's clock"));
+  EXPECT_THAT(late.messages, Says("which is in the future"));
   Add();
   RunUntil(70);
   EXPECT_THAT(Attempts(), Are("60/1 host3"));
+}
+
+// --- The voters' clocks ------------------------------------------------------
+
+TEST_F(SchedulerTest, NoTickRunsBeforeTheClockIsCompared) {
+  voter_errors = {{}, {}, {}};
+  Value("cron/job") = absl::FormatTime(AtSecond(0));
+  fault = [is_first = true](const Request& request) mutable {
+    const bool fails = std::holds_alternative<GetRequest>(request) &&
+                       std::exchange(is_first, false);
+    return fails ? std::optional(Fault()) : std::nullopt;
+  };
+  AddHost({Job()}, absl::Hours(1));
+  RunUntil(70);
+  EXPECT_THAT(Ticks(), Are(60));
+}
+
+TEST_F(SchedulerTest, AClockThatIsSetChangesNothingForTheJob) {
+  voter_errors = {{}, {}, {}};
+  Host& host = Add();
+  for (const int hours : {2, -5, 0}) {
+    host.clock_error = absl::Hours(hours);
+    RunUntil(60 * static_cast<double>(runs.size() + 1) + 1);
+  }
+  ASSERT_THAT(Ticks(), Are(60, 120, 180));
+  EXPECT_EQ(runs[0].order.token, runs[2].order.token);
+  EXPECT_THAT(host.messages, Are(testing::HasSubstr("2h ahead of"),
+                                 testing::HasSubstr("agrees")));
+}
+
+TEST_F(SchedulerTest, AClockThatIsAheadOfTheOnlyVoterRunsNoFutureTick) {
+  voter_errors = {{}};
+  Host& fast = AddHost({Job()}, absl::Hours(1));
+  RunUntil(70);
+  Add();
+  Stop(fast);
+  RunUntil(130);
+  EXPECT_THAT(Attempts(), Are("60/1 host1", "120/1 host2"));
+}
+
+TEST_F(SchedulerTest, AClockThatIsBehindTheOnlyVoterGivesWay) {
+  voter_errors = {{}};
+  AddHost({Job()}, -absl::Hours(1));
+  Add();
+  RunUntil(130);
+  EXPECT_THAT(Attempts(), testing::IsSupersetOf({"60/1 host2", "120/1 host2"}));
+  EXPECT_EQ(HolderOf("cron/job"), "host2");
+}
+
+TEST_F(SchedulerTest, ADisputedClockVoidsNoRecord) {
+  voter_errors = {{}};
+  Host& first = Add();
+  RunUntil(70);
+  Stop(first);
+  AddHost({Job()}, -absl::Hours(10));
+  RunUntil(100);
+  Add();
+  RunUntil(130);
+  EXPECT_THAT(Ticks(), Are(60, 120));
+  EXPECT_EQ(Status().dropped, 0U);
+}
+
+// The ticks up to that record may have run early.
+TEST_F(SchedulerTest, AFutureRecordOfAnOlderReleaseRepeatsNoTick) {
+  Host& old = AddHost({Job()}, absl::Minutes(5));
+  RunUntil(70);
+  Stop(old);
+  voter_errors = {{}, {}, {}};
+  const Host& host = Add();
+  RunUntil(430);
+  EXPECT_THAT(Ticks(), Are(360, 420));
+  EXPECT_THAT(host.messages, Says("which is in the future"));
 }
 
 }  // namespace

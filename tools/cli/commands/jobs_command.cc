@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "engine/jobs/schedule_clock.h"
 #include "engine/types/backup.h"
 #include "io/os/escape.h"
 #include "tools/base/json_text.h"
@@ -161,6 +162,15 @@ absl::StatusOr<JobList> ReadJobToOrder(LocalClient& client,
   }
 }
 
+// The time of the runners, who compare an order's date with their ticks.
+absl::Time ReadScheduleTime(CommandSession& session, const std::string& key) {
+  const Answer read = session.Ask(GetRequest{.key = key});
+  const JobTime host = {.wall = absl::Now()};
+  ScheduleClock clock;
+  clock.Compare(host, host.fast, read.voter_clocks);
+  return clock.Correct(host).wall;
+}
+
 Answer WriteOrder(const ClientOptions& options,
                   const JobsArguments& arguments) {
   const std::string key =
@@ -173,12 +183,13 @@ Answer WriteOrder(const ClientOptions& options,
   if (grant.outcome != Outcome::kOk) return grant;
   JobStatus status =
       JobStatus::Parse(grant.values.empty() ? "" : grant.values.front());
+  const absl::Time now = ReadScheduleTime(session, key);
   if (arguments.what == "trigger") {
-    status.triggered_at = absl::Now();
+    status.triggered_at = now;
   } else if (arguments.what == "retire") {
-    status.Retire(absl::Now());
+    status.Retire(now);
   } else {
-    status.Resume(absl::Now());
+    status.Resume(now);
   }
   Answer written = session.Ask(
       SetValueRequest{key, grant.token, status.ToString(), /*stays=*/true});
