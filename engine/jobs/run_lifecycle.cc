@@ -35,12 +35,9 @@ void RunLifecycle::OnExit(FastInstant now, int exit_code) {
   exit_code_ = exit_code;
   if (forwarded_ != 0 && exit_code == CodeOfSignal(forwarded_))
     is_interrupted_ = true;
-  const bool is_killed =
-      ReportsSignalOrTimeout(exit_code) && !options_.leaves_leftovers_if_killed;
-  if (phase_ == Phase::kRunning && !is_killed) {
-    phase_ = Phase::kLeftovers;
-    is_over_ = true;
-  } else if (is_killed && exit_code != CodeOfSignal(stop_signal_)) {
+  if (options_.is_only_run) return OnOnlyDaemonsLeft();
+  if (ReportsSignalOrTimeout(exit_code) &&
+      exit_code != CodeOfSignal(stop_signal_)) {
     Terminate(now, EndCause::kKilled, options_.grace);
   } else if (phase_ == Phase::kStopping && stop_signal_ != kSigterm) {
     // A shell's background commands ignore SIGINT, and nohup's ignore SIGHUP.
@@ -53,6 +50,12 @@ void RunLifecycle::OnWorkGone(FastInstant now) {
     Terminate(now, EndCause::kStop, options_.grace);
 }
 
+void RunLifecycle::OnOnlyDaemonsLeft() {
+  if (!is_in_background()) return;
+  phase_ = Phase::kLeftovers;
+  is_over_ = true;
+}
+
 void RunLifecycle::OnNoProcessLeft() {
   phase_ = Phase::kGone;
   is_over_ = true;
@@ -62,6 +65,7 @@ void RunLifecycle::OnNoProcessLeft() {
 // --- Orders ------------------------------------------------------------------
 
 void RunLifecycle::Stop(int signal) {
+  if (is_in_background()) return;
   NoteOrder(EndCause::kStop);
   if (phase_ > Phase::kStopping) return;
   phase_ = Phase::kStopping;
@@ -81,7 +85,7 @@ void RunLifecycle::End(FastInstant now, EndCause cause,
 void RunLifecycle::Kill(EndCause cause) {
   NoteOrder(cause);
   if (phase_ >= Phase::kKilling) return;
-  if (cause == EndCause::kRunnerDied && options_.leaves_leftovers_if_killed) {
+  if (cause == EndCause::kRunnerDied && options_.is_only_run) {
     if (!exit_code_.has_value())
       due_ = Signal{kSigkill, cause, /*is_for_first_only=*/true};
     return;
@@ -93,6 +97,9 @@ void RunLifecycle::Kill(EndCause cause) {
 // An order changes the result only of a run that is not over.
 void RunLifecycle::NoteOrder(EndCause cause) {
   if (is_over_) return;
+  // The first process has not seen its work end, so its success is void.
+  if (is_in_background() && exit_code_ == 0)
+    exit_code_ = CodeOfSignal(kSigterm);
   (cause == EndCause::kTimeLimit ? is_timed_out_ : is_interrupted_) = true;
 }
 

@@ -13,10 +13,10 @@ namespace cachalot {
 
 // Decides when a run is over, and which signals its processes get.
 //
-// A run lasts until its processes are gone, unless its first process ends by
-// itself. Then the others are leftovers. After any other end, all processes get
-// SIGTERM, and SIGKILL when the grace is over (README.md, "A run ends by one
-// rule").
+// A run lasts until its processes are gone. Only if its first process ends by
+// itself, daemons do not count, and become leftovers. After any other end, all
+// processes get SIGTERM, and SIGKILL when the grace is over (README.md, "A run
+// ends by one rule").
 //
 // It does no I/O and reads no clock. After each input, the driver calls
 // Advance() until that returns nothing. It holds no pointer, so it can lie in
@@ -32,14 +32,14 @@ class RunLifecycle {
     absl::Duration time_limit;  // zero: none. It also ends leftovers.
     // Leftovers are ended at once. Otherwise they wait for an order.
     bool ends_leftovers = false;
-    // For `run` and `elect`, which start no further run: the other processes
-    // are leftovers also if the first one is killed. If the runner dies, only
-    // the first process is killed.
-    bool leaves_leftovers_if_killed = false;
+    // For `run` and `elect`, which start no further run: all other processes
+    // are leftovers, however the first one ends. If the runner dies, only the
+    // first process is killed.
+    bool is_only_run = false;
   };
 
   enum class Phase : uint8_t {
-    kRunning,
+    kRunning,      // also after its first process, until only daemons are left
     kStopping,     // it has the signal of a stop, and may take its time
     kLeftovers,    // the run is over, and processes of it remain
     kTerminating,  // until the grace is over
@@ -63,11 +63,14 @@ class RunLifecycle {
   // In kStopping: the first process is gone, and so are all that descended from
   // it when the stop began.
   void OnWorkGone(FastInstant now);
+  // After OnExit(): each remaining process has made itself a daemon.
+  void OnOnlyDaemonsLeft();
   // If OnExit() has not been called, the first process counts as killed.
   void OnNoProcessLeft();
 
   // Passes on the signal that stops the runner. No grace applies until
-  // OnWorkGone(), unless the first process is killed by another signal.
+  // OnWorkGone(), unless the first process is killed by another signal. If that
+  // process has exited already, only End() has an effect.
   void Stop(int signal);
   // SIGTERM, and SIGKILL after the grace or `grace_max`, whichever is shorter.
   // An order never postpones SIGKILL.
@@ -84,6 +87,10 @@ class RunLifecycle {
   FastInstant NextDeadline() const;
 
   Phase phase() const { return phase_; }
+  // The first process has ended by itself, and the run lasts.
+  bool is_in_background() const {
+    return phase_ == Phase::kRunning && exit_code_.has_value();
+  }
   // The next run may start. From then on, the next three do not change.
   bool is_over() const { return is_over_; }
   bool is_timed_out() const { return is_timed_out_; }

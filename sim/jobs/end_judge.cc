@@ -26,7 +26,7 @@ Complaint CheckSignal(const char* name, RealInstant sent_at, RealInstant due_at,
 Complaint CheckSignals(const SimulatedRun& run, const EndFacts& facts,
                        absl::Duration grace) {
   RealInstant grace_from = std::min(facts.ordered_at, facts.first_killed_at);
-  if (facts.stopped_at != RealInstant::Never() && facts.is_daemon)
+  if (facts.stopped_at != RealInstant::Never() && run.has_daemon)
     grace_from = std::min(grace_from, run.command_end);
   const RealInstant cut_at = std::min(facts.runner_died_at, run.valid_until);
   const Complaint complaint =

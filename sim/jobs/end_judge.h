@@ -22,8 +22,6 @@ struct EndFacts {
   RealInstant first_killed_at = RealInstant::Never();
   RealInstant terminated_at = RealInstant::Never();  // SIGTERM
   RealInstant killed_at = RealInstant::Never();      // SIGKILL
-  // The second process is no descendant of the first, so no stop waits for it.
-  bool is_daemon = false;
 };
 
 // Checks that a run whose processes are gone has got each signal when it was

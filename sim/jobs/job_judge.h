@@ -20,11 +20,13 @@ namespace cachalot::sim {
 // The processes of one run. A watchdog ends them at `valid_until`.
 struct SimulatedRun {
   // When the run is over, so that the next may start.
-  RealInstant CommandEnd() const {
-    return std::min(ends_by_itself ? command_end : end, valid_until);
+  RealInstant CommandEnd() const { return std::min(WorkEnd(), valid_until); }
+  // The same if the lock stays valid.
+  RealInstant WorkEnd() const {
+    return ends_by_itself && has_daemon ? command_end : end;
   }
   RealInstant End() const { return std::min(end, valid_until); }
-  bool HasFailed() const { return exit_code != 0 || valid_until < command_end; }
+  bool HasFailed() const { return exit_code != 0 || valid_until < WorkEnd(); }
 
   StartRun order;
   std::string host;
@@ -35,9 +37,11 @@ struct SimulatedRun {
   int exit_code = 0;
   bool is_interrupted = false;  // by a stop or the loss of its lock
   bool is_timed_out = false;
-  bool ends_by_itself = true;  // its first process does
-  bool is_signalled = false;   // by its watchdog
-  bool is_killed = false;      // likewise
+  bool ends_by_itself = true;  // no signal cuts it short
+  // Its second process has left the session and the first process's branch.
+  bool has_daemon = false;
+  bool is_signalled = false;  // by its watchdog
+  bool is_killed = false;     // likewise
 };
 
 // Checks each run against the earlier ones of its job (engine/jobs/README.md,

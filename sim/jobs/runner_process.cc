@@ -179,20 +179,24 @@ void RunnerProcess::Start(const StartRun& order) {
                       .start = shared_.world.now(),
                       .valid_until = valid_until_[order.token]};
   run.end = run.command_end = run.start + chance_.Draw(habits.duration);
-  if (chance_.Happens(habits.leaves_processes))
-    run.end =
-        run.end + chance_.Between(absl::Milliseconds(1), absl::Seconds(30));
   if (chance_.Happens(habits.fails) || !can_start_) run.exit_code = 1;
   if (run.exit_code != 0 && can_start_ && chance_.Happens(habits.is_killed)) {
     run.exit_code = chance_.Pick(std::vector{143, 137, 124});
     run.ends_by_itself = false;
   }
+  run.has_daemon = chance_.Happens(Rate::Percent(50));
+  if (chance_.Happens(habits.leaves_processes)) {
+    // Background work delays the next run, so it takes as long as other work.
+    run.end = run.end +
+              (run.ends_by_itself && !run.has_daemon
+                   ? chance_.Draw(habits.duration)
+                   : chance_.Between(absl::Milliseconds(1), absl::Seconds(30)));
+  }
   // Some processes need longer than the grace, and some daemons never exit.
   SimulatedWatchdog::Processes processes = {
       chance_.Between(absl::Milliseconds(1), absl::Milliseconds(80)),
-      chance_.Between(absl::Milliseconds(30), absl::Milliseconds(80)),
-      chance_.Happens(Rate::Percent(50))};
-  if (processes.is_daemon && chance_.Happens(Rate::Percent(50)))
+      chance_.Between(absl::Milliseconds(30), absl::Milliseconds(80))};
+  if (run.has_daemon && chance_.Happens(Rate::Percent(50)))
     processes.second_delay = absl::InfiniteDuration();
   if (const Complaint complaint =
           shared_.jobs.Check(run, policies_.at(order.job), RightTime()))

@@ -13,7 +13,6 @@ SimulatedWatchdog::SimulatedWatchdog(SimulatedRun* run, const Clock& clock,
       now_(run->start),
       lifecycle_(LocalTime(),
                  {.grace = kGrace, .time_limit = run->order.time_limit}),
-      facts_{.is_daemon = processes.is_daemon},
       second_end_(run->end > run->command_end ? run->end : run->start) {
   if (run->order.time_limit > absl::ZeroDuration()) {
     limit_at_ =
@@ -48,7 +47,10 @@ void SimulatedWatchdog::AdvanceTo(RealInstant now) {
 void SimulatedWatchdog::Step() {
   if (run_->command_end <= now_) {
     lifecycle_.OnExit(LocalTime(), run_->exit_code);
-    if (processes_.is_daemon) lifecycle_.OnWorkGone(LocalTime());
+    if (run_->has_daemon) {
+      lifecycle_.OnWorkGone(LocalTime());
+      lifecycle_.OnOnlyDaemonsLeft();
+    }
   }
   if (run_->end <= now_) return lifecycle_.OnNoProcessLeft();
   if (limit_at_ <= now_) {
@@ -56,7 +58,7 @@ void SimulatedWatchdog::Step() {
     NoteOrder(EndCause::kTimeLimit);
   }
   if (run_->valid_until <= now_) {
-    run_->is_interrupted |= !run_->ends_by_itself || run_->command_end > now_;
+    run_->is_interrupted |= run_->WorkEnd() > now_;
     lifecycle_.Kill(EndCause::kLockLost);
   }
   SendDueSignals();
@@ -75,6 +77,9 @@ void SimulatedWatchdog::SendDueSignals() {
       run_->exit_code = 128 + signal->number;
       run_->command_end = std::min(
           run_->command_end, kills ? now_ : now_ + processes_.first_delay);
+    } else if (run_->ends_by_itself && !run_->has_daemon) {
+      run_->ends_by_itself = false;
+      if (run_->exit_code == 0) run_->exit_code = 128 + RunLifecycle::kSigterm;
     }
     second_end_ =
         std::min(second_end_, kills ? now_ : now_ + processes_.second_delay);
@@ -86,7 +91,10 @@ void SimulatedWatchdog::SendDueSignals() {
 
 void SimulatedWatchdog::Stop(RealInstant now) {
   AdvanceTo(now);
-  if (run_->CommandEnd() > now) {
+  // Background processes get no signal but that of the scheduler's order.
+  const bool is_in_background =
+      run_->ends_by_itself && run_->command_end <= now;
+  if (run_->CommandEnd() > now && !is_in_background) {
     run_->is_interrupted = true;
     facts_.stopped_at = std::min(facts_.stopped_at, now);
   }

@@ -23,7 +23,6 @@ class SimulatedWatchdog {
     // How long each takes to exit after SIGTERM.
     absl::Duration first_delay;
     absl::Duration second_delay;
-    bool is_daemon = false;  // EndFacts::is_daemon
   };
 
   // `run` has the times at which its processes exit if they get no signal. It

@@ -146,8 +146,35 @@ class RunsTest(CronTest):
         cron.terminate()
         self.assertEqual(cron.wait(PATIENCE_S), 143)
 
+    def test_a_run_lasts_until_its_background_processes_are_gone(self):
+        # timeout(1) has a process group of its own, and the subshell leaves an orphan.
+        self.program("work", "echo start >> runs; until test -e go; do sleep 0.02; done\n"
+                             "echo end >> runs")
+        self.cron("@every 100ms", "setsid sleep 600 & (nohup timeout 600 ./work >/dev/null &)")
+        self.await_message("lasts until its background processes exit")
+        self.await_job(lambda job: job["state"] == "running")
+        (self.home / "go").touch()
+        self.assertEqual(self.await_lines("runs", 3)[:3], ["start", "end", "start"])
+
+    def test_a_process_that_becomes_a_daemon_later_is_left_and_reported(self):
+        self.program("work", f"echo $$ >> runs; {WAITS}; exec setsid sleep 600")
+        self.cron("@every 100ms", "test -e go || ./work &")
+        pid, = self.await_lines("runs")
+        self.await_message("lasts until its background processes exit")
+        (self.home / "go").touch()
+        self.await_message(f"has left a daemon, process {pid};")
+        self.await_job(lambda job: job["runs"] > 1)
+        self.assertTrue(os.path.exists(f"/proc/{pid}"))
+
+    def test_a_run_whose_background_work_is_stopped_has_not_succeeded(self):
+        cron = self.cron("@every 100ms", "sleep 600 &")
+        self.await_message("lasts until its background processes exit")
+        cron.terminate()
+        self.assertEqual(cron.wait(PATIENCE_S), 143)
+        self.assertEqual(self.await_job(lambda job: job["last_run"])["last_run"]["exit_code"], 143)
+
     def test_a_time_limit_ends_leftovers(self):
-        self.cron("@every 1s", "sleep 600 & echo $! >> runs", "--time-limit=500ms")
+        self.cron("@every 1s", "setsid sleep 600 & echo $! >> runs", "--time-limit=500ms")
         pid = self.await_lines("runs")[0]
         await_true("its end", lambda: not os.path.exists(f"/proc/{pid}"))
 

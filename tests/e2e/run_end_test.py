@@ -83,8 +83,8 @@ def expect(event: str, start: str, own_exit: int, has_work_ended: bool) -> Resul
         "after the work has ended, and `--grace`": start != "daemon" and not has_work_ended,
     }[sigkill]
     noted = {"nothing": "", "SIGTERM": "SIGTERM", "the runner's signal": "SIGTERM"}[first]
-    if is_alive and noted:
-        return Result(noted, True, "", "", (), True)
+    if is_alive and (noted or start != "daemon"):
+        return Result(noted, True, "", "", (), bool(noted))
     return Result(
         noted,
         is_alive,
@@ -181,7 +181,13 @@ class RunEndTest(unittest.TestCase):
     def test_itself(self) -> None:
         self.begin()
         self.for_each(lambda start: (self.home / f"{start}.gate").write_text("\n"))
+        await_true("the background work", lambda: self.read("log").count(
+            "lasts until its background") == len(STARTS) - 1)
         self.check("ends by itself", own_exit=0)
+        (self.home / "keep").unlink()
+        await_true("the next runs", lambda: all(self.read(f"{start}.next") for start in STARTS))
+        self.assertEqual([start for start in STARTS if self.read(f"{start}.next") != "alone"],
+                         ["daemon"])
 
     def test_kill(self) -> None:
         self.begin()
@@ -226,7 +232,7 @@ class RunEndTest(unittest.TestCase):
 
     def test_the_end_of_leftovers_is_in_the_log_and_the_history(self) -> None:
         cron = self.spawn("cron", "job", "@every 100ms", "--", "sh", "-c",
-                          "test -e once || { touch once; sleep 600 & }")
+                          "test -e once || { touch once; setsid sleep 600 & }")
         # The history has forgotten the run by then.
         await_true("eleven runs", lambda: self.jobs().get("job", {}).get("runs", 0) > 10)
         cron.terminate()

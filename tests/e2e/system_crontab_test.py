@@ -72,7 +72,7 @@ class SystemTest(CronTest):
 
     def test_output_is_mailed_within_a_limit_while_a_leftover_has_the_stream(self):
         self.program("sendmail", f'cd {self.home}; (id -un; echo "$@"; cat) > new; mv new mail')
-        self.add("a", "@yearly daemon echo Bcc: x; head -c 2M /dev/zero; sleep 600 & true",
+        self.add("a", "@yearly daemon echo Bcc: x; head -c 2M /dev/zero; setsid sleep 600 & true",
                  "MAILTO=ops@example.org, joe\nMAILFROM=cron@example.org")
         self.start()
         self.trigger()
@@ -88,6 +88,7 @@ class SystemTest(CronTest):
         self.await_message("is not mailed", 2)
         crontab.kill()
         self.await_job(lambda job: job["state"] == "no-runner")
+
 
     def test_a_stop_waits_for_a_delivery_in_the_background(self):
         self.program("sendmail", f"cd {self.home}; (echo > queued; sleep 1; echo sent > mail) &")

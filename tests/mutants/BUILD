@@ -136,6 +136,7 @@ mutants(
                 "successor_forgets_a_recorded_tick",
             ],
             "//engine/jobs:run_lifecycle.cc": [
+                "background_work_overlaps_the_next_run",
                 "end_of_leftovers_not_reported",
                 "ended_run_gets_no_sigkill",
                 "failed_run_loses_its_leftovers",

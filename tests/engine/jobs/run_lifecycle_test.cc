@@ -41,15 +41,32 @@ class RunLifecycleTest : public testing::Test {
   RunLifecycle run_;
 };
 
-TEST_F(RunLifecycleTest, AnOrdinaryExitLeavesLeftovers) {
+TEST_F(RunLifecycleTest, AnOrdinaryExitLeavesOnlyDaemons) {
   for (const int code : {0, 1, 123, 125, 126, 127, 128, 193, 255}) {
     Begin();
     run_.OnExit(now_, code);
+    EXPECT_EQ(After(absl::Hours(1)), "") << code;
+    EXPECT_FALSE(run_.is_over()) << code;
+    run_.OnOnlyDaemonsLeft();
     EXPECT_EQ(After(absl::Hours(1)), "") << code;
     EXPECT_TRUE(run_.is_over()) << code;
     EXPECT_EQ(run_.exit_code(), code);
     EXPECT_EQ(Report(), "none");
   }
+}
+
+TEST_F(RunLifecycleTest, ARunWhoseBackgroundWorkIsEndedDoesNotSucceed) {
+  run_.OnExit(now_, 0);
+  run_.Stop(kSighup);
+  run_.End(now_, EndCause::kStop);
+  EXPECT_EQ(After(), "15");
+  run_.OnOnlyDaemonsLeft();
+  EXPECT_FALSE(run_.is_over());
+  EXPECT_EQ(After(kGrace), "9");
+  run_.OnNoProcessLeft();
+  EXPECT_EQ(run_.exit_code(), 143);
+  EXPECT_EQ(run_.end(), RunEnd::kInterrupted);
+  EXPECT_EQ(Report(), "0 1 0 1 stop");
 }
 
 TEST_F(RunLifecycleTest, ASignalOrATimeoutEndsTheOtherProcesses) {
@@ -90,6 +107,7 @@ TEST_F(RunLifecycleTest, ARunThatObeysItsTimeLimitStillFails) {
 TEST_F(RunLifecycleTest, TheEndOfLeftoversDoesNotChangeTheResult) {
   Begin({.time_limit = absl::Minutes(1)});
   run_.OnExit(now_, 0);
+  run_.OnOnlyDaemonsLeft();
   run_.Stop(15);
   run_.End(now_, EndCause::kStop);
   EXPECT_EQ(After(), "");
@@ -140,7 +158,7 @@ TEST_F(RunLifecycleTest, ARunDiesWithItsRunner) {
 }
 
 TEST_F(RunLifecycleTest, TheCommandRunLeavesLeftoversAfterAKill) {
-  Begin({.leaves_leftovers_if_killed = true});
+  Begin({.is_only_run = true});
   run_.Kill(EndCause::kRunnerDied);
   EXPECT_EQ(After(), "9 for the first");
   run_.OnExit(now_, 137);

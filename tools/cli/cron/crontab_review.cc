@@ -33,7 +33,6 @@ constexpr absl::string_view kShellWords[] = {
     "ulimit", "umask", "unset",   "until", "wait", "while"};
 constexpr absl::string_view kBashisms[] = {"&>", "|&",      "[[ ",     "<<<",
                                            "<(", "$RANDOM", " source "};
-constexpr absl::string_view kOtherAmpersands[] = {"&&", ">&", "<&", "&>", "|&"};
 
 bool IsFolder(const std::string& path) {
   std::error_code error;
@@ -47,29 +46,6 @@ bool MayBeginWithUser(const Crontab::Job& job) {
   return first.find_first_of("/=;([") == first.npos && first != "." &&
          first != "{" && !std::ranges::contains(kShellWords, first) &&
          !rest.empty() && !absl::StrContains("-<>|&;", rest[0]);
-}
-
-// Whether the shell finds the operator & in it, and no `wait` after that.
-bool LeavesBackgroundWork(absl::string_view command) {
-  char quote = 0;
-  for (size_t i = 0; i < command.size(); ++i) {
-    const absl::string_view pair = command.substr(i, 2);
-    if (command[i] == '\\' && quote != '\'') {
-      ++i;
-    } else if (quote != 0) {
-      if (command[i] == quote) quote = 0;
-    } else if (command[i] == '\'' || command[i] == '"') {
-      quote = command[i];
-    } else if (pair == " #" || pair == "\t#") {
-      break;
-    } else if (std::ranges::contains(kOtherAmpersands, pair)) {
-      i += pair.size() - 1;
-    } else if (command[i] == '&' &&
-               !absl::StrContains(command.substr(i), " wait")) {
-      return true;
-    }
-  }
-  return false;
 }
 
 class CrontabReview {
@@ -248,10 +224,6 @@ class CrontabReview {
       Warn(
           "% ends the command, and the rest is its input; write \\% for a "
           "percent sign");
-    if (LeavesBackgroundWork(command))
-      Warn(
-          "with & the run ends at once, and its work can overlap the next; "
-          "remove or quote the &");
     if (command.ends_with('\\'))
       Warn("a backslash does not continue a line; join the lines");
     if (format_ == CrontabFormat::kUnstated &&

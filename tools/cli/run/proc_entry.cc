@@ -114,7 +114,8 @@ void ProcEntry::Signal(int signal) const {
 
 std::optional<ProcEntry> ProcEntry::Read(int directory,
                                          const std::string& path) {
-  // "PID (NAME) STATE PARENT GROUP ...", where NAME can have any character.
+  // "PID (NAME) STATE PARENT GROUP SESSION ...", where NAME can have any
+  // character.
   const std::string text = ReadProcFile(directory, path);
   const absl::string_view line = text;
   const std::vector<absl::string_view> fields =
@@ -124,6 +125,7 @@ std::optional<ProcEntry> ProcEntry::Read(int directory,
       !absl::SimpleAtoi(line.substr(0, line.find(' ')), &entry.pid_) ||
       !absl::SimpleAtoi(fields[1], &entry.parent_) ||
       !absl::SimpleAtoi(fields[2], &entry.group_) ||
+      !absl::SimpleAtoi(fields[3], &entry.session_) ||
       !absl::SimpleAtoi(fields[19], &entry.start_time_)) {
     return std::nullopt;
   }
@@ -146,6 +148,7 @@ std::optional<ProcEntry> ProcEntry::Child(pid_t pid) const {
   int pidfd = -1;
   if (HasOurNumbers()) {
     child.group_ = getpgid(pid);
+    child.session_ = getsid(pid);
     pidfd = static_cast<int>(syscall(SYS_pidfd_open, pid, 0));
     if (pidfd < 0 && errno == ESRCH) return std::nullopt;
   }

@@ -28,6 +28,7 @@ class ProcEntry {
   pid_t pid() const { return pid_; }
   pid_t parent() const { return parent_; }
   pid_t group() const { return group_; }
+  pid_t session() const { return session_; }  // not positive if unknown
   bool IsSameAs(const ProcEntry& other) const;
 
   // The children of all its threads. This includes those that the mount option
@@ -50,6 +51,7 @@ class ProcEntry {
   pid_t pid_ = 0;
   pid_t parent_ = 0;
   pid_t group_ = 0;
+  pid_t session_ = 0;
   // The start time distinguishes two processes with one pid. A hidden process
   // has a pidfd instead.
   uint64_t start_time_ = 0;

@@ -52,6 +52,18 @@ bool ProcessTree::IsEmpty() const {
                                                : Descendants().empty();
 }
 
+std::optional<pid_t> ProcessTree::FindDaemonIfOnlyDaemons() const {
+  const std::optional<ProcEntry> self = ProcEntry::Self();
+  if (!self.has_value()) return std::nullopt;
+  const auto is_daemon = [&self](const ProcEntry& process) {
+    return process.session() > 0 && process.session() != self->session();
+  };
+  const std::vector<ProcEntry> processes = Descendants(is_daemon);
+  if (processes.empty() || !absl::c_all_of(processes, is_daemon))
+    return std::nullopt;
+  return processes.front().pid();
+}
+
 void ProcessTree::Survey(absl::FunctionRef<bool(size_t)> is_late) {
   rlimit limit = {};
   getrlimit(RLIMIT_NOFILE, &limit);

@@ -38,6 +38,9 @@ class ProcessTree {
 
   // A child that has not been reaped still counts.
   bool IsEmpty() const;
+  // The oldest process, if all have left the session that this process leads.
+  // One whose session cannot be read has not.
+  std::optional<pid_t> FindDaemonIfOnlyDaemons() const;
   // Lists the processes, so that Kill() can stop them at once: while they run,
   // they compete with this process for the processor. `is_late` gets the number
   // found so far, and ends the search by returning true.

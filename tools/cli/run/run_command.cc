@@ -169,7 +169,7 @@ absl::Status Command::Start() {
                    {.grace = arguments_.grace,
                     .time_limit = arguments_.time_limit,
                     .ends_leftovers = arguments_.leftovers == Leftovers::kEnd,
-                    .leaves_leftovers_if_killed = true});
+                    .is_only_run = true});
 
   absl::StatusOr<ForkedChild> watchdog = ForkedChild::Start(
       [&]() -> int { BecomeWatchdog(std::move(write_end)); });

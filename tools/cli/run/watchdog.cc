@@ -38,6 +38,10 @@ constexpr int kWatchdogNice = -10;
 constexpr int kGracePart = 3;
 // Helpers often end just after the command, when they see their pipes close.
 constexpr absl::Duration LeftoverPatience() { return absl::Milliseconds(200); }
+// No event shows that a process has made itself a daemon. The search for that
+// becomes rarer as the background processes last.
+constexpr absl::Duration DaemonSearchMin() { return absl::Milliseconds(5); }
+constexpr absl::Duration DaemonSearchMax() { return absl::Seconds(1); }
 // What survives SIGKILL for so long belongs to another user, or waits for a
 // device.
 constexpr absl::Duration KillPatience() { return absl::Seconds(2); }
@@ -117,6 +121,11 @@ void Watchdog::Wait(std::vector<pollfd> others) {
       lock_->AppendPollFds(others);
     }
     left = std::min(left, lifecycle_.NextDeadline() - Now());
+    if (lifecycle_.is_in_background()) {
+      wait =
+          std::min(wait, std::clamp(Now() - background_since_.value_or(Now()),
+                                    DaemonSearchMin(), DaemonSearchMax()));
+    }
     if (over_at_.has_value() && !state_->is_over)
       left = std::min(left, over_at_->Until());
     // CLOCK_BOOTTIME, by which the timer goes, may be slewed by a tenth: look
@@ -132,7 +141,8 @@ void Watchdog::Wait(std::vector<pollfd> others) {
 
 void Watchdog::Stop(int signal) {
   Reap();
-  const bool begins = lifecycle_.phase() == Phase::kRunning;
+  const bool begins =
+      lifecycle_.phase() == Phase::kRunning && !lifecycle_.is_in_background();
   lifecycle_.Stop(signal);
   SendDueSignals();
   if (begins) job_.MarkOldestBranch();
@@ -175,6 +185,25 @@ void Watchdog::Reap() {
       lifecycle_.OnWorkGone(Now());
   }
   if (job_.IsEmpty()) lifecycle_.OnNoProcessLeft();
+  if (lifecycle_.is_in_background()) LookForDaemons();
+}
+
+void Watchdog::LookForDaemons() {
+  const std::string run = absl::StrCat("a run under ", Escape(options_.key));
+  if (const std::optional<pid_t> daemon = job_.FindDaemonIfOnlyDaemons()) {
+    lifecycle_.OnOnlyDaemonsLeft();
+    return streams_->Say(absl::StrCat(run, " has left a daemon, process ",
+                                      *daemon,
+                                      "; later runs may start beside it"));
+  }
+  background_since_ = background_since_.value_or(Now());
+  if (Now() - *background_since_ < DaemonSearchMax() ||
+      std::exchange(has_announced_background_, true)) {
+    return;
+  }
+  streams_->Say(absl::StrCat(run,
+                             " lasts until its background processes exit "
+                             "(start a daemon with setsid)"));
 }
 
 void Watchdog::Guard() {

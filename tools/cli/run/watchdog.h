@@ -119,6 +119,7 @@ class Watchdog {
  private:
   // Tells the lifecycle what has ended.
   void Reap();
+  void LookForDaemons();
   void Guard();
   void SendDueSignals();
   void Send(const RunLifecycle::Signal& signal);
@@ -147,6 +148,9 @@ class Watchdog {
   RunLifecycle::Phase phase_ = RunLifecycle::Phase::kRunning;  // of `over_at_`
   // When `run` stops waiting for the remaining processes.
   std::optional<BeliefInstant> over_at_;
+  // Since when a scheduled run has had only background processes.
+  std::optional<FastInstant> background_since_;
+  bool has_announced_background_ = false;
 };
 
 }  // namespace cachalot::tools
