@@ -229,6 +229,17 @@ sh_test(
 )
 
 sh_test(
+    name = "setuid_test",
+    srcs = ["setuid_test.py"],
+    data = [
+        "//tests/released:survey.py",
+        "//tests/runner:needs",
+        "//tools:cachalot",
+    ],
+    tags = ["no-sandbox"],  # which has only one user
+)
+
+sh_test(
     name = "crontab_files_test",
     srcs = ["crontab_files_test.py"],
     data = [

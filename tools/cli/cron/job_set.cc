@@ -13,10 +13,14 @@
 #include "engine/types/backup.h"
 #include "engine/types/limits.h"
 #include "io/os/escape.h"
+#include "tools/cli/client/ask.h"
 #include "tools/cli/cron/crontab_files.h"
 #include "tools/cli/cron/crontab_privacy.h"
 #include "tools/cli/cron/crontab_review.h"
+#include "tools/cli/cron/host_programs.h"
 #include "tools/cli/cron/migration.h"
+#include "tools/cli/run/named_programs.h"
+#include "tools/cli/run/setuid_check.h"
 
 namespace cachalot::tools {
 namespace {
@@ -41,6 +45,21 @@ std::string FindProblem(const Crontab::Job& job, const JobFlags& flags) {
     return absl::StrCat("--owner has at most ", limits::kOwnerBytesMax,
                         " bytes");
   return "";
+}
+
+absl::Status CheckPrograms(const std::string& name, const JobCommand& command) {
+  if (command.on_lost == OnLost::kWarn) return absl::OkStatus();
+  if (!command.line.has_value()) {
+    return CheckCanEndCommand(command.words,
+                              absl::StrCat("cron ", Escape(name), " SCHEDULE"));
+  }
+  const CrontabVariables& variables = command.line->variables;
+  return CheckCanEnd(
+      FindNamedPrograms(command.Arguments(),
+                        variables.Get("PATH", DefaultPath(command.format)),
+                        variables.Get("HOME", Environment("HOME"))),
+      "name the user in the line instead, and run as root: sudo cachalot "
+      "crontab FILE --format system");
 }
 
 void DescribeProblems(const std::string& path,
@@ -151,6 +170,8 @@ absl::Status JobSet::Add(const std::string& name, const std::string& schedule,
   command.leftovers = flags.run.leftovers;
   command.grace = flags.run.grace;
   command.labels_output = flags.labels_output;
+  if (absl::Status checked = CheckPrograms(name, command); !checked.ok())
+    return checked;
   const bool is_new =
       jobs.emplace(name, Job{std::move(options),
                              std::make_shared<JobCommand>(std::move(command))})

@@ -23,6 +23,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "engine/types/request.h"
 #include "io/local/client.h"
@@ -39,6 +40,7 @@
 #include "tools/cli/run/job_enclosure.h"
 #include "tools/cli/run/job_process.h"
 #include "tools/cli/run/process_tree.h"
+#include "tools/cli/run/setuid_check.h"
 
 namespace cachalot::tools {
 
@@ -347,9 +349,22 @@ void Command::StopWithIt(int signal) {
 
 void Command::GiveTerminal() { terminal_.GiveTo(pid_); }
 
+absl::Status CheckProgram(const RunArguments& arguments) {
+  if (arguments.on_lost == OnLost::kWarn) return absl::OkStatus();
+  absl::string_view key = arguments.lock.key;
+  const bool elects =
+      arguments.body != nullptr && absl::ConsumePrefix(&key, kElectionPrefix);
+  return CheckCanEndCommand(
+      arguments.command, absl::StrCat(elects ? "elect " : "run ", Escape(key)));
+}
+
 }  // namespace
 
 int Run(const ClientOptions& options, const RunArguments& arguments) {
+  if (const absl::Status checked = CheckProgram(arguments); !checked.ok()) {
+    Complain(checked.message());
+    return static_cast<int>(ExitCode::kInvalid);
+  }
   const SignalState signals = SignalState::Take();
   CatchInterrupts();
   WarnOfWeakness();
