@@ -89,6 +89,20 @@ class SystemTest(CronTest):
         crontab.kill()
         self.await_job(lambda job: job["state"] == "no-runner")
 
+    def test_a_migration_keeps_the_path_of_the_machine(self):
+        skip_without(self, "overlay-of-root")
+        self.program("report", "echo >> runs")
+        self.file.write_text(f"HOME={self.home}\n@every 100ms cd . && report\n")
+        (self.home / "etc").mkdir()
+        (self.home / "etc/environment").write_text(f'PATH="{self.home}"\n')
+        mount = f'mount -t overlay none -o lowerdir={self.home}/etc:/etc /etc && exec "$@"'
+        moved = subprocess.check_output(
+            ["unshare", "--mount", "sh", "-c", mount, "sh", PROGRAM, "crontab", self.file,
+             "--add-names", "--user=root", "--zone=UTC"], timeout=PATIENCE_S)
+        (self.folder / "a").write_bytes(moved)
+        (self.folder / "a").chmod(0o644)
+        self.start()
+        self.await_lines("runs")
 
     def test_a_stop_waits_for_a_delivery_in_the_background(self):
         self.program("sendmail", f"cd {self.home}; (echo > queued; sleep 1; echo sent > mail) &")

@@ -105,7 +105,10 @@ absl::StatusOr<std::string> MigrateFile(const CronArguments& cron) {
         "warning: the file already has names, so its schedules stay in UTC; "
         "for this machine's hours, set CRON_TZ");
   }
-  return Migrate(*text, std::move(crontab), *zone, cron.user);
+  const std::string path = FindPathToKeep(
+      crontab,
+      ReadSmallFile("/etc/environment", "the environment").value_or(""));
+  return Migrate(*text, std::move(crontab), *zone, cron.user, path);
 }
 
 }  // namespace

@@ -13,6 +13,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/checksum.h"
+#include "tools/cli/cron/environment_file.h"
+#include "tools/cli/cron/host_programs.h"
 
 namespace cachalot::tools {
 namespace {
@@ -128,6 +130,15 @@ uint64_t HashWork(const Crontab::Job& job) {
                                "\n", job.variables.hash()));
 }
 
+// Whether the file comes from cron(8), and has a job without this variable.
+bool IsNewAndLacks(const Crontab& crontab, const std::string& variable) {
+  return absl::c_all_of(
+             crontab.jobs,
+             [](const Crontab::Job& job) { return job.name.empty(); }) &&
+         !crontab.jobs.empty() &&
+         crontab.jobs.front().variables.Find(variable).line == 0;
+}
+
 }  // namespace
 
 std::map<size_t, std::string> SuggestNames(const Crontab& crontab) {
@@ -150,15 +161,28 @@ std::map<size_t, std::string> SuggestNames(const Crontab& crontab) {
 }
 
 bool NeedsZone(const Crontab& crontab) {
-  return absl::c_all_of(
-             crontab.jobs,
-             [](const Crontab::Job& job) { return job.name.empty(); }) &&
-         !crontab.jobs.empty() &&
-         crontab.jobs.front().variables.Find("CRON_TZ").line == 0;
+  return IsNewAndLacks(crontab, "CRON_TZ");
+}
+
+// Ubuntu's cron passes that PATH on, and Debian's sets kCronPath. With the
+// directories of both, a job finds its programs whichever has run it.
+std::string FindPathToKeep(const Crontab& crontab,
+                           absl::string_view environment) {
+  Variables variables;
+  ApplyEnvironmentFile(environment, variables);
+  std::string path = variables["PATH"];
+  if (path.empty() || !IsNewAndLacks(crontab, "PATH")) return "";
+  const std::vector<std::string> folders = absl::StrSplit(path, ':');
+  for (const absl::string_view folder : absl::StrSplit(kCronPath, ':')) {
+    if (!absl::c_linear_search(folders, folder))
+      absl::StrAppend(&path, ":", folder);
+  }
+  return path;
 }
 
 std::string Migrate(absl::string_view text, Crontab crontab,
-                    const std::string& zone, const std::string& user) {
+                    const std::string& zone, const std::string& user,
+                    const std::string& path) {
   for (Crontab::Job& job : crontab.jobs) {
     if (!user.empty()) job.user = user;
   }
@@ -166,6 +190,7 @@ std::string Migrate(absl::string_view text, Crontab crontab,
   const char* const line_end = absl::StrContains(text, "\r\n") ? "\r\n" : "\n";
   std::string moved =
       zone.empty() ? "" : absl::StrCat("CRON_TZ=", zone, line_end);
+  if (!path.empty()) absl::StrAppend(&moved, "PATH=", path, line_end);
   auto job = crontab.jobs.begin();
   size_t number = 0;
   for (absl::string_view line : absl::StrSplit(text, '\n')) {

@@ -18,10 +18,17 @@ std::map<size_t, std::string> SuggestNames(const Crontab& crontab);
 // file with names may be in use, and its jobs stay in UTC.
 bool NeedsZone(const Crontab& crontab);
 
+// The PATH that the file must set so that its jobs keep theirs, given the text
+// of /etc/environment. Empty if it needs none.
+std::string FindPathToKeep(const Crontab& crontab,
+                           absl::string_view environment);
+
 // `text`, from which `crontab` was parsed, with a name for each job. Unless
-// they are empty, `zone` becomes its first line, and `user` a column.
+// they are empty, `zone` and `path` become its first lines, and `user` a
+// column.
 std::string Migrate(absl::string_view text, Crontab crontab,
-                    const std::string& zone, const std::string& user);
+                    const std::string& zone, const std::string& user,
+                    const std::string& path = "");
 
 }  // namespace cachalot::tools
 

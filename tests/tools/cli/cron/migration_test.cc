@@ -60,6 +60,26 @@ TEST(MigrationTest, AddsNamesAZoneAndAUserAndChangesNothingElse) {
   EXPECT_EQ(Migrate(moved, crontab, "", ""), moved);
 }
 
+TEST(MigrationTest, AJobKeepsThePathOfTheMachine) {
+  const auto path = [](const std::string& text, const char* environment) {
+    return FindPathToKeep(Crontab::Parse(text), environment);
+  };
+  const char* const ubuntu = "A=b\nPATH=\"/snap/bin:/bin:/usr/bin\"\n";
+  EXPECT_EQ(path("@daily a", ubuntu), "/snap/bin:/bin:/usr/bin");
+  EXPECT_EQ(path("@daily a\nPATH=/b\n@daily b", ubuntu),
+            "/snap/bin:/bin:/usr/bin");
+  EXPECT_EQ(path("@daily a", "PATH=/opt:/bin"), "/opt:/bin:/usr/bin");
+  EXPECT_EQ(path("@daily a", "A=b"), "");
+  EXPECT_EQ(path("PATH=/b\n@daily a", ubuntu), "");
+  EXPECT_EQ(path("# cachalot: a\n@daily a", ubuntu), "");
+
+  const std::string text = "@daily a\nPATH=/b\n@daily b";
+  const Crontab moved =
+      Crontab::Parse(Migrate(text, Crontab::Parse(text), "UTC", "", "/a"));
+  EXPECT_EQ(moved.jobs.at(0).variables.Get("PATH"), "/a");
+  EXPECT_EQ(moved.jobs.at(1).variables.Get("PATH"), "/b");
+}
+
 TEST(MigrationTest, AFileWithNamesStaysInUtc) {
   EXPECT_FALSE(NeedsZone(Crontab::Parse("# cachalot: a\n@daily a\n@daily b")));
 }
