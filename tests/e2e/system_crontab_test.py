@@ -89,6 +89,14 @@ class SystemTest(CronTest):
         crontab.kill()
         self.await_job(lambda job: job["state"] == "no-runner")
 
+    def test_a_mailer_that_queues_and_retries_gets_every_mail(self):
+        self.program("sendmail", f"cd {self.home}; echo >> queue\n"
+                                 f"setsid sh -c '{WAITS.replace('0.02', '2')}' &")
+        self.add("a", "@every 100ms root echo hello", "MAILTO=ops")
+        self.start()
+        self.await_lines("queue", 40)
+        self.assertNotRegex("".join(self.lines("errors")), "not mailed|discarding")
+
     def test_a_migration_keeps_the_path_of_the_machine(self):
         skip_without(self, "overlay-of-root")
         self.program("report", "echo >> runs")

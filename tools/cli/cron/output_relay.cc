@@ -16,7 +16,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "io/os/escape.h"
-#include "io/os/forked_child.h"
 #include "tools/cli/client/ask.h"
 #include "tools/cli/cron/account.h"
 #include "tools/cli/run/job_process.h"
@@ -112,6 +111,10 @@ void OutputRelay::Run(int signal_fd) {
     SendMail();
   }
   SendMail();
+  for (ForkedChild& sender : senders_) sender.Wait();
+}
+
+void OutputRelay::AwaitDeliveries() {
   while (wait(nullptr) > 0) {
   }
 }
@@ -163,7 +166,7 @@ void OutputRelay::SendMail() {
   absl::StatusOr<ForkedChild> sender =
       ForkedChild::Start([&] { return report(mail_->Send()); });
   report(sender.status());
-  if (sender.ok()) sender->Detach();
+  if (sender.ok()) senders_.push_back(*std::move(sender));
   mail_.emplace(*command_.line);
 }
 

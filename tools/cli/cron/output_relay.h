@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "io/os/forked_child.h"
 #include "io/os/socket.h"
 #include "tools/cli/cron/job_command.h"
 #include "tools/cli/cron/job_mail.h"
@@ -29,10 +30,13 @@ class OutputRelay {
   void Attach() const;
   void Close() { pipes_.clear(); }
 
-  // In a new process: copies until all writers have gone. SIGCHLD, which
-  // `signal_fd` reads, tells it that the run has ended, so that leftovers do
-  // not delay the mail.
+  // In a new process: copies until all writers have gone, and waits until the
+  // mailer has exited. SIGCHLD, which `signal_fd` reads, tells it that the run
+  // has ended, so that leftovers do not delay the mail.
   void Run(int signal_fd);
+  // After Run(): waits for the processes that the mailer has left to deliver
+  // its queue, which may take days.
+  static void AwaitDeliveries();
 
  private:
   struct Pipe {
@@ -50,6 +54,7 @@ class OutputRelay {
   const JobCommand& command_;
   std::optional<JobMail> mail_;
   std::vector<Pipe> pipes_;
+  std::vector<ForkedChild> senders_;
 };
 
 }  // namespace cachalot::tools

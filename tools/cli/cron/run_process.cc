@@ -56,6 +56,7 @@ struct RunMemory {
   JobState job;
   std::atomic<pid_t> proc_pid = 0;
   std::atomic<pid_t> relay_proc_pid = 0;
+  std::atomic<bool> has_relayed = false;
   std::atomic<bool> was_too_late = false;  // to start the command
   std::atomic<bool> lacks_process = false;
   std::atomic<bool> cannot_execute = false;
@@ -182,6 +183,8 @@ bool RunProcess::StartRelay(const Surroundings& surroundings,
     if (const std::optional<ProcEntry> self = ProcEntry::Self())
       memory_->relay_proc_pid = self->pid();
     output.Run(surroundings.signal_fd);
+    memory_->has_relayed = true;
+    OutputRelay::AwaitDeliveries();
     return 0;
   });
   if (!relay.ok()) return false;
@@ -238,6 +241,7 @@ std::optional<ForcedEnd> RunProcess::forced_end() const {
 }
 
 bool RunProcess::is_finished() const { return memory_->job.is_finished; }
+bool RunProcess::has_relayed() const { return memory_->has_relayed; }
 bool RunProcess::is_disarmed() const { return memory_->job.is_disarmed; }
 bool RunProcess::has_lost_lock() const { return memory_->job.is_lost; }
 

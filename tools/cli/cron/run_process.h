@@ -90,6 +90,8 @@ class RunProcess {
   // The process of its OutputRelay, which may outlive the run.
   std::optional<ProcessId> relay() const { return relay_; }
   pid_t relay_proc_pid() const;
+  // The relay has passed all output to the log and the mailer.
+  bool has_relayed() const;
   const StartRun& run() const { return run_; }
   const JobCommand& command() const { return *command_; }
 

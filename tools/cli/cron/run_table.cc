@@ -119,7 +119,8 @@ void RunTable::Start(Entry& run) {
   const std::string& job = run.process->run().job;
   std::vector<ProcessId> pending;
   for (const auto& [pid, process] : relays_) {
-    if (process->run().job == job && process->is_finished())
+    if (process->run().job == job && process->is_finished() &&
+        !process->has_relayed())
       pending.push_back(*process->relay());
   }
   if (pending.size() >= kPendingRelaysMax) {
