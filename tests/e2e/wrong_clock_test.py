@@ -28,9 +28,9 @@ class WrongClockTest(unittest.TestCase):
             self.leader = self.start("leader", "--bootstrap")
         self.right = self.start("right", join=self.leader)
         self.start("third", join=self.leader)
-        await_true("three voters", lambda: "3 of 3" in subprocess.run(
-            [PROGRAM, "status", "--agent", self.leader.socket],
-            capture_output=True, text=True, timeout=PATIENCE_S).stdout)
+        await_true("three voters", lambda: sorted(
+            member["role"] for member in self.leader.ask("members")["members"]
+        ) == ["leader", "voter", "voter"])
 
     def start(self, name: str, *flags: str, join: Agent | None = None) -> Agent:
         agent = Agent(PROGRAM, self.home, name, "--state-dir=", *flags, join=join)
