@@ -38,11 +38,11 @@ struct CronRun {
 
 // Of all processes that call this with one name, one runs `job` at each tick:
 // the holder of the lock "cron/NAME", whose value is the last tick that was
-// begun. So no tick runs twice while clocks differ by less than three hours;
-// and one whose process dies, or loses the lock, just when it begins is not
-// repeated. `job` runs in this thread, and should end when its lock's
-// stop_token() trips. `cachalot jobs` shows the job, with the exit code 0 for
-// each call that returns with the lock, and can trigger and retire it.
+// begun. So no tick runs twice. If this host's clock is wrong, ticks follow the
+// voters' clocks. A tick whose process dies, or loses the lock, just when it
+// begins is not repeated. `job` runs in this thread, and should end when its
+// lock's stop_token() trips. `cachalot jobs` shows the job, with the exit code
+// 0 for each call that returns with the lock, and can trigger and retire it.
 //
 // Returns OK when `options.stop` has tripped, and goes on through times without
 // a leader. Errors: InvalidArgument, ResourceExhausted, FailedPrecondition

@@ -101,8 +101,9 @@ void StayIdle(JobScene& scene) {
   scene.Wait(absl::Seconds(3));
   // Each renewal may end the watch.
   scene.Demand(
-      runner.request_count() <= requests + 4 && standby.request_count() <= 3,
-      "an idle job costs only its renewals and one inspection");
+      runner.request_count() <= requests + 4 && standby.request_count() <= 4,
+      "an idle job costs only its renewals, one inspection and one comparison "
+      "of the clocks");
   scene.DemandLines("", 2);
   scene.Audit();
 }
