@@ -44,27 +44,29 @@ std::vector<CommandWords> SplitShellText(absl::string_view text) {
   char quote = 0;
   for (size_t i = 0; i < text.size(); ++i) {
     const char letter = text[i];
+    const bool is_syntax =
+        quote != 0 ? letter == quote
+                   : absl::StrContains("'\"<> \t;&|()`\n", letter) ||
+                         (letter == '#' && word.empty());
     if (letter == '\\' && quote != '\'' && i + 1 < text.size()) {
       if (text[++i] != '\n') word += text[i];
-    } else if (quote != 0 && letter != quote) {
+    } else if (!is_syntax) {
       word += letter;
     } else if (letter == '\'' || letter == '"') {
       quote = quote == 0 ? letter : '\0';
-    } else if (letter == '#' && word.empty()) {
+    } else if (letter == '#') {
       i = std::min(text.find('\n', i), text.size()) - 1;
     } else if (letter == '<' || letter == '>') {
       if (word.find_first_not_of("0123456789") == word.npos) word.clear();
       end_word();
       is_redirected = true;
       if (text.substr(i + 1, 1) == "&") ++i;
-    } else if (absl::StrContains(";&|()`\n", letter)) {
-      end_word();
-      is_redirected = false;
-      commands.emplace_back();
     } else if (letter == ' ' || letter == '\t') {
       end_word();
     } else {
-      word += letter;
+      end_word();
+      is_redirected = false;
+      commands.emplace_back();
     }
   }
   end_word();
