@@ -101,7 +101,7 @@ TEST_F(OldLogTest, KeepsItsLocksAndValuesAndGetsTheBaseFeatures) {
       EXPECT_EQ(consensus.committed_features(), kBaseFeatures);
       EXPECT_TRUE(consensus.configuration().finalize_at == ClusterTime());
       EXPECT_EQ(cluster_.node(node).FindUpgrade().state,
-                UpgradeStatus::State::kFinal);
+                UpgradeStatus::State::kHeld);
     }
   }
 }
