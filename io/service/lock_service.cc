@@ -145,10 +145,11 @@ Answer LockService::Ending() const {
 }
 
 // A runner needs its status to record its last run. In a drain, a holder may
-// need further locks to finish.
+// need further locks to finish, but a campaign is new work.
 bool LockService::OutlastsEnding(const std::string& key, bool names_held_locks,
                                  std::thread::id caller) {
   if (key.ends_with(kJobStatusSuffix)) return true;
+  if (key.starts_with(kElectionPrefix)) return false;
   return !work_.is_draining() && !shutdown_.has_begun() &&
          (names_held_locks || work_.IsUnderLock(caller));
 }

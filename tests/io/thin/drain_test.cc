@@ -8,6 +8,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/recipes/cron.h"
+#include "io/recipes/election.h"
 #include "tests/io/testing/briefly.h"
 #include "tests/io/thin/member_or_client.h"
 
@@ -79,6 +80,7 @@ TEST_P(DrainTest, AHolderTakesFurtherLocks) {
   std::future<absl::Status> drained;
   const auto nest = [&] {
     drained = BeginDrain(*process);
+    ExpectDraining(Election(process.get(), "boss").Campaign(LongWait()));
     return process->RunUnderLock("inner", {.cache = true}, [] {});
   };
   EXPECT_EQ(process->RunUnderLock("outer", {}, nest), absl::OkStatus());
