@@ -54,9 +54,9 @@ class MemberTest(unittest.TestCase):
             held = await self.member.lock_async(self.key, 2)
             self.revoke(self.key)
             await asyncio.wait_for(held.lost, PATIENCE_S)
-            return held.loss_reason
+            return held.remaining
 
-        self.assertEqual(asyncio.run(hold()), "revoked")
+        self.assertEqual(asyncio.run(hold()), 0)
 
     def test_a_release_is_no_loss(self):
         with self.member.lock(self.key) as held:
@@ -107,7 +107,7 @@ class MemberTest(unittest.TestCase):
         with self.assertLogs("cachalot", "WARNING"):
             self.assertEqual(asyncio.run(self.member.drain_async(0)), [self.key])
         self.assertTrue(held.lost.is_set())
-        self.assertRaises(cachalot.NotGrantedInTime, self.client.lock, self.key, wait=0)
+        self.assertRaises(cachalot.AlreadyHeld, self.client.lock, self.key, wait=0)
         self.assertRaises(cachalot.LockLost, held.release)
         self.client.lock(self.key, wait=PATIENCE_S).release()
 
