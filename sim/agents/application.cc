@@ -48,7 +48,8 @@ Application::Application(ApplicationId id, ApplicationOptions options,
       witnesses_(witnesses),
       holder_({.agents = options_.has_one_name ? 1 : options_.agents.size(),
                .role = options_.role,
-               .secret = id.value(),
+               // As with `lock`, a script's token alone proves its grant.
+               .secret = options_.role == HolderRole::kScript ? 0 : id.value(),
                .salt = id.value() << 32,
                .sharing = options_.sharing}) {}
 

@@ -15,7 +15,6 @@ constexpr absl::Duration kLeaveTimeout = LeaseOptions().leave_timeout;
 // The agent waits for its holder, but not for ever. A waiter keeps its place.
 void LeaveUnderClients(Stage& stage) {
   using enum LocalOperation;
-  World& world = stage.world();
   const std::vector<HostId> hosts = stage.ListHosts();
   const std::string key = stage.Key("held");
   const uint64_t secret = MakeSecret(stage);
@@ -28,7 +27,7 @@ void LeaveUnderClients(Stage& stage) {
   const Stage::Call first =
       stage.ExpectWait(stage.Submit(stage.AddClient({.agents = hosts}), wait));
   const Stage::Call second = stage.ExpectWait(stage.Submit({hosts[1]}, wait));
-  world.Leave(hosts[0]);
+  holder.StayThroughALeave();
   const LeaseReport notice = holder.ExpectNotice(Outcome::kOk);
   stage.DemandText({.text = notice.text}, "is leaving");
   stage.Demand(

@@ -231,12 +231,14 @@ void ReleaseThroughAnotherProcess(Stage& stage) {
         stage.AddClient({.role = role, .agents = {host}, .home = host});
     const Taken held = Take(stage, client, {stage.Key(), kEpisodeTtl});
     stage.Demand(held.grant.is_portable, "the lock is portable");
-    ScriptedClient(stage, host, {client.application.value()})
+    const bool is_script = role == HolderRole::kScript;
+    if (is_script) stage.clients().Kill(stage.world(), client.application);
+    ScriptedClient(stage, host, {is_script ? 0 : client.application.value()})
         .Ask(About(LocalOperation::kRelease, held.key, held.token()));
     stage.Wait(Stage::kPrompt);
-    stage.Demand(role == HolderRole::kScript ||
-                     stage.LastNotice(held.call).belief == Belief::kLost,
-                 "the holder is notified");
+    stage.Demand(
+        is_script || stage.LastNotice(held.call).belief == Belief::kLost,
+        "the holder is notified");
   }
 }
 
@@ -281,10 +283,11 @@ void UseAScriptsLockEverywhere(Stage& stage) {
   const std::vector<HostId> hosts = stage.ListHosts();
   const auto add_command = [&](HostId agent) {
     return stage.AddClient(
-        {.role = HolderRole::kScript, .agents = {agent}, .home = hosts[0]});
+        {.role = HolderRole::kScript, .agents = {agent}, .home = agent});
   };
   const Taken held =
       Take(stage, add_command(hosts[0]), {stage.Key(), kEpisodeTtl});
+  stage.clients().Kill(stage.world(), held.caller().application);
   const auto act = [&](HostId agent, auto what) {
     const Caller command = add_command(agent);
     const RequestId id =

@@ -192,7 +192,7 @@ void ReleaseAfterAnOutage(Stage& stage, const HoldingWay& way) {
 void RevokeOnLeaving(Stage& stage, const HoldingWay& way) {
   HeldLocks held(stage, way, kEpisodeTtl);
   if (stage.has_failed()) return;
-  stage.world().Leave(held.host());
+  held.client().StayThroughALeave();
   stage.Wait(Stage::kPrompt);
   std::set<FencingToken> told;
   for (const LeaseReport& notice :

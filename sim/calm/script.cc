@@ -70,6 +70,19 @@ LeaseReport ScriptedClient::ExpectNotice(Outcome outcome,
              : LeaseReport();
 }
 
+void ScriptedClient::StayThroughALeave() {
+  constexpr absl::Duration kTimeToMove = absl::Seconds(4);
+  constexpr int kGreetings = 8;
+  const LocalRequest greeting = {.operation = LocalOperation::kStatus,
+                                 .is_greeting = true};
+  Ask(greeting);
+  stage_.world().Leave(host_);
+  for (int i = 0; i < kGreetings; ++i) {
+    Send(greeting);
+    stage_.Wait(kTimeToMove / kGreetings);
+  }
+}
+
 bool ScriptedClient::IsIdle() const {
   return !stage_.has_failed() && stage_.clients().custodian(host_).FindStake(
                                      connection_) == ConnectionStake::kNothing;

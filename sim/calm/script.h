@@ -46,6 +46,8 @@ class ScriptedClient {
   // Demands exactly one notice, and returns it.
   LeaseReport ExpectNotice(Outcome outcome,
                            absl::Duration within = Stage::kPrompt);
+  // Makes its agent leave, and greets it until the time to move has passed.
+  void StayThroughALeave();
 
   // Whether the agent would close its connection to make room.
   bool IsIdle() const;

@@ -62,6 +62,7 @@ void Stage::BeginEpisode(absl::string_view name) {
 
 void Stage::EndEpisode() {
   for (const ApplicationId id : std::exchange(applications_, {})) {
+    if (clients_.Find(id) == nullptr) continue;
     Await("a client has finished", kPrompt,
           [&] { return clients_.Find(id)->is_idle(); });
     clients_.Kill(world_, id);
