@@ -408,11 +408,11 @@ void LockService::Leave(AnswerCallback done, std::thread::id caller) {
   const LeaveRequested how = {.is_forced = !HasVote(driver_->Status())};
   if (const std::string obstacle = FindObstacle(how); !obstacle.empty())
     return done(RefuseToLeave(obstacle));
-  FinishWork(
-      caller, [this, how, done = std::move(done)](bool is_stopped) mutable {
-        if (is_stopped) return done(Closed(Outcome::kUnknown));
-        Leave(std::move(done), TermsOfLeaveForGood(), how);
-      });
+  FinishWork(caller,
+             [this, how, done = std::move(done)](bool is_stopped) mutable {
+               if (is_stopped) return done(Closed(Outcome::kUnknown));
+               Leave(std::move(done), TermsOfLeaveForGood(), how);
+             });
 }
 
 void LockService::Leave(AnswerCallback done, bool is_forced) {

@@ -123,7 +123,8 @@ TEST_F(OldLogTest, ALaterFeatureStillWaitsForTheFinalization) {
   cluster_.Run(absl::Seconds(5));
   const UpgradeStatus status = cluster_.node(1).FindUpgrade();
   EXPECT_EQ(status.state, UpgradeStatus::State::kHeld);
-  EXPECT_THAT(status.pending, ElementsAre("spare"));
+  EXPECT_THAT(status.pending,
+              ElementsAre("resizing", "lasting-values", "spare"));
 }
 
 using OldLogLeaderTest = PartTest;

@@ -56,7 +56,7 @@ TEST(SimulatedEndTest, NoEndPassesALockOnDuringAStep) {
             [&] { kEnds[sim.seed() % kEnds.size()](cluster).IgnoreError(); });
         steps.Join();
       };
-      const LockOptions kept = {.renew = true, .stop = shutdown};
+      const LockOptions kept = {.stop = shutdown, .renew = true};
       if (sim.seed() <= kEnds.size()) {
         const absl::StatusOr<HeldLock> lock = cluster.Lock("key", 15s, kept);
         if (lock.ok()) work(*lock);
@@ -94,7 +94,7 @@ TEST(SimulatedEndTest, WorkThatAnotherHolderHasOverlappedDoesNotSucceed) {
 // The outage outlasts a call's timeout of 5 s, but not the leadership.
 SimulationOptions WithLongSessions() {
   SimulationOptions options = WithoutFaults();
-  options.member.lease.session_ttl = 60s;
+  options.member.lease.session_ttl = absl::Seconds(60);
   return options;
 }
 

@@ -183,16 +183,16 @@ TEST(SimulationReportDeathTest, CodeThatBlocksOutsideGetsAMessage) {
 }
 
 TEST(SimulationReportDeathTest, ShortRealSleepsAddUp) {
-  EXPECT_DEATH(FailureOf(
-                   [](Simulation& sim, Coordinator& cluster) {
-                     while (sim.machine() == 2) {
-                       absl::StatusOr<HeldLock>(cluster.Lock("key", 5s))
-                           .IgnoreError();
-                       std::this_thread::sleep_for(20ms);
-                     }
-                   },
-                   {.patience = 2s}),
-               "a task on n2 has blocked outside");
+  EXPECT_DEATH(
+      FailureOf(
+          [](Simulation& sim, Coordinator& cluster) {
+            while (sim.machine() == 2) {
+              absl::StatusOr<HeldLock>(cluster.Lock("key", 5s)).IgnoreError();
+              std::this_thread::sleep_for(20ms);
+            }
+          },
+          {.patience = 2s}),
+      "a task on n2 has blocked outside");
 }
 
 TEST(SimulationReportDeathTest, AThreadOfTheProgramGetsAMessage) {
