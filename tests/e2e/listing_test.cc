@@ -134,16 +134,15 @@ TEST_F(ListingTest, WhatAnAdministratorTakesIsNamedWithoutLoss) {
   EXPECT_EQ(ReadText(taken, "holder"), "n1");
 }
 
-TEST_F(ListingTest, LocksShowsLeaseAndSessionApart) {
+TEST_F(ListingTest, AScriptsLockDependsOnNoSession) {
   const Json taken = AskInJson(0, {"try", "times", "--ttl", "10m"});
   const std::string table = Ask(1, {"locks", "--prefix", "times"}).output;
   EXPECT_THAT(table, ContainsRegex("LEASE LEFT +SESSION LEFT"));
   EXPECT_THAT(table,
-              ContainsRegex("times +n1 +exclusive +9m[0-9]+s +[0-9.]+s "));
+              ContainsRegex("times +n1 +exclusive +9m[0-9]+s +9m[0-9]+s "));
   const Json lock = AskInJson(1, {"locks", "--prefix", "times"})["locks"][0];
   EXPECT_GT(lock["lease_remaining_ms"], 590'000);
-  EXPECT_LE(lock["session_remaining_ms"], 10'000);
-  EXPECT_EQ(lock["remaining_ms"], lock["session_remaining_ms"]);
+  EXPECT_EQ(lock["remaining_ms"], lock["lease_remaining_ms"]);
   Ask(0, {"release", "times", "--token", ReadText(taken, "token")});
 }
 
@@ -155,7 +154,7 @@ TEST_F(ListingTest, AWaitThatEndedSaysWhoHoldsTheLock) {
   EXPECT_THAT(refused.output,
               ContainsRegex("cannot acquire busy: still held by n1 \\(owner "
                             "job-7\\), token [0-9.]+; its lease has 9m[0-9]+s "
-                            "left, its agent's session [0-9.]+s;"));
+                            "left, and may be renewed"));
   EXPECT_THAT(
       Ask(1, {"try", "busy"}).output,
       HasSubstr("cannot acquire busy: held by n1 (owner job-7), token "));

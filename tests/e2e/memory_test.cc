@@ -129,11 +129,13 @@ class MemoryTest : public testing::Test {
     return json::parse(Ask({"status", "--json"}), nullptr,
                        /*allow_exceptions=*/false);
   }
+  // A later quarantine lasts for this lease.
   uint64_t TakeAToken() const {
-    const std::string text = Ask({"lock", "k", "--ttl", "1m", "--print-token"});
+    const std::string text = Ask({"lock", "k", "--ttl", "2s", "--print-token"});
     uint64_t token = 0;
     EXPECT_TRUE(absl::SimpleAtoi(absl::StripSuffix(text, "\n"), &token))
         << text;
+    Ask({"release", "k", "--token", absl::StrCat(token)});
     return token;
   }
 
@@ -346,7 +348,7 @@ class MemoryOfThreeTest : public testing::Test {
 
   uint64_t TokenOf(int agent) const {
     const json lock =
-        cluster_.Ask(agent, {"lock", "k", "--ttl", "1m"}, Patience()).body;
+        cluster_.Ask(agent, {"lock", "k", "--ttl", "2s"}, Patience()).body;
     FencingToken token;
     token = FencingToken::Parse(lock.value("token", "")).value_or(token);
     EXPECT_FALSE(token.IsNone()) << lock;

@@ -26,6 +26,12 @@ std::string Words(absl::Duration duration) {
 }
 
 std::string TimesLeftInWords(const LockInfo& lock) {
+  // A portable lock depends on no session.
+  if (lock.session_remaining == lock.lease_remaining) {
+    return absl::StrCat(
+        "its lease has ", Words(lock.lease_remaining), " left",
+        lock.revoke_reason.empty() ? ", and may be renewed" : "");
+  }
   return absl::StrCat(
       "its lease has ", Words(lock.lease_remaining),
       " left, its agent's session ", Words(lock.session_remaining),

@@ -222,8 +222,9 @@ TEST_F(AgentLeavingTest, AClientThatStaysMustReleaseItsLock) {
   Hold();
   const uint64_t notices = Listen(kOwn);
   custodian_.Step(now_, LeaveBegun{{.lets_clients_move = true}});
-  EXPECT_EQ(custodian_.NextDeadline().fast, now_.fast + absl::Seconds(4));
   Pass(absl::Milliseconds(3900));
+  EXPECT_LE(custodian_.NextDeadline().fast,
+            now_.fast + absl::Milliseconds(100));
   Greet(kOwn, /*is_concurrent=*/true);
   EXPECT_FALSE(replies_.contains(notices));
   Pass(absl::Milliseconds(100));

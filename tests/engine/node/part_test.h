@@ -8,6 +8,7 @@
 
 #include "absl/time/time.h"
 #include "engine/core/node_core.h"
+#include "engine/types/features.h"
 #include "engine/types/observer.h"
 #include "engine/wire/codec.h"
 #include "gtest/gtest.h"
@@ -32,7 +33,7 @@ class PartTest : public testing::Test, private Observer {
   static MemberFact Fact(int member, MemberState state = MemberState::kAlive);
   static std::vector<Voter> Voters(const Numbers& members);
   // Of this release.
-  static Profile Announced(Profile profile = {});
+  static Profile Announced(Profile profile = {.features = kAllFeatures});
 
   PartTest();
   ~PartTest() override;

@@ -198,7 +198,7 @@ TEST_F(CacheTest, ARecallWaitsForTheUseAndThereIsNoOther) {
   }));
   EXPECT_TRUE(ann_->Verify("k", lock.token()).ok());
   EXPECT_TRUE(lock.Release().ok());
-  EXPECT_TRUE(other.get().ok());
+  EXPECT_TRUE(Briefly(other.get()).ok());
 }
 
 TEST_F(CacheTest, ACallThatCallsBackUsesItTooAndCanBeStopped) {

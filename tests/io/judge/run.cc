@@ -291,8 +291,8 @@ void Run::Leave(Host& host) {
     case 2:
       return host.coordinator->CloseAsync(done);
     default:
-      return host.coordinator->DrainAsync(
-          nemesis_.Between(absl::ZeroDuration(), absl::Seconds(2)), done);
+      // After a timeout the destructor would block, and virtual time with it.
+      return host.coordinator->DrainAsync(absl::InfiniteDuration(), done);
   }
 }
 

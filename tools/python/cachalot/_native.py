@@ -16,7 +16,7 @@ from cachalot._danger import danger_at
 from cachalot._errors import Closed, Error, LockLost, OutcomeUnknown, Unavailable
 from cachalot._future import Future, is_plain_event
 from cachalot._library import C, check
-from cachalot._process import Block, Life
+from cachalot._process import Block, Life, Wait
 from cachalot._signal import Signal
 from cachalot._timers import NEVER
 from cachalot._wire import OK
@@ -229,7 +229,7 @@ class MemberAttempt(Attempt):
         # It owns what is granted from the first moment on: Ctrl+C may come with
         # the grant.
         self._handle = _library.LockHandle()
-        self._entry = weakref.ref(self, self._life.attempts.discard)
+        self._entry: weakref.ref[Wait] = weakref.ref(self, self._life.attempts.discard)
         self._woken = Future()
         self._listens = self._is_admitted = False
 

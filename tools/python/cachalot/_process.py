@@ -9,19 +9,14 @@ import os
 import sys
 import threading
 import weakref
-from typing import (
-    TYPE_CHECKING, Any, Callable, Dict, Iterable, List, NamedTuple, Optional, Protocol, Tuple,
-)
+from typing import Any, Callable, Dict, Iterable, List, NamedTuple, Optional, Protocol, Tuple
 
 from cachalot import _watch
 from cachalot._arguments import Text
 from cachalot._clock import Clock
 from cachalot._future import Future
-from cachalot._library import C, MemberHandle, logger
+from cachalot._library import C, LockHandle, MemberHandle, logger
 from cachalot._wire import Reply
-
-if TYPE_CHECKING:
-    from cachalot._native import MemberAttempt, MemberGrant
 
 _THREAD = "cachalot-log"
 _LOG_INTERVAL = 0.1  # seconds
@@ -37,6 +32,29 @@ class Guest(Protocol):
 
 def end_at_exit(guest: Guest) -> None:
     _process.add_guest(guest)
+
+
+class Held(Protocol):
+    """A lock of a member."""
+
+    _handle: LockHandle
+
+    @property
+    def name(self) -> str: ...
+
+    def remaining(self) -> float: ...
+
+    def is_valid(self) -> bool: ...
+
+    def on_news(self) -> None: ...
+
+
+class Wait(Protocol):
+    """An open acquire of a member."""
+
+    def admit(self) -> bool: ...
+
+    def on_news(self) -> None: ...
 
 
 class Block(NamedTuple):
@@ -66,8 +84,8 @@ class Life:
         self.blocks: Dict[int, Block] = {}
         self.clock = Clock()
         # Without a WeakSet, which another thread cannot change while it is read.
-        self.grants: set[weakref.ref[MemberGrant]] = set()
-        self.attempts: set[weakref.ref[MemberAttempt]] = set()
+        self.grants: set[weakref.ref[Held]] = set()
+        self.attempts: set[weakref.ref[Wait]] = set()
         # By the grants under which lead() runs its work: what tells that term of a danger.
         self.terms: dict[Any, Callable[[], object]] = {}
         self.is_draining = False
@@ -90,12 +108,12 @@ class Life:
     async def wait_async(self, future: Future, seconds: float) -> Optional[Reply]:
         return await future.wait_async(seconds)
 
-    def held(self) -> list[MemberGrant]:
+    def held(self) -> list[Held]:
         """The locks that are valid, and those of running terms."""
         grants = filter(None, (each() for each in self.grants.copy()))
         return [each for each in grants if each.remaining() > 0 or each in self.terms]
 
-    def _valid_grants(self) -> list[MemberGrant]:
+    def _valid_grants(self) -> list[Held]:
         """Also those whose holders have been told to stop."""
         return [it for each in self.grants.copy() if (it := each()) is not None and it.is_valid()]
 
