@@ -20,7 +20,7 @@ def _elect(world: World) -> None:
     world.hub.post("acquire", key=f"election/{world.key}", owner="ann", ttl="1h")
 
 
-@rule("2.7", "outlasts-outages")
+@rule("2.7")
 def waits_that_begin_in_an_outage_outlast_it(world: World) -> None:
     relay = world.relay()
     client = world.client(relay.address)
@@ -58,12 +58,12 @@ def _begin_with(world: World, op: str, **fields: str) -> Pending:
     return call
 
 
-@rule("2.7", "outlasts-outages")
+@rule("2.7")
 def a_first_watch_outlasts_an_outage_once_an_agent_has_answered(world: World) -> None:
     _begin_with(world, "watch", key=world.key).result()
 
 
-@rule("2.7", "outlasts-outages")
+@rule("2.7")
 def a_first_observer_outlasts_an_outage_once_an_agent_has_answered(world: World) -> None:
     _elect(world)
     _begin_with(world, "await_leader", name=world.key).result()

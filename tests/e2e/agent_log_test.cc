@@ -230,7 +230,8 @@ TEST_F(AgentLogTest, AFullDiskAndAClosedOutputDoNotStopTheAgent) {
   for (const char* output : {"> /dev/full", ">&-", ">&- 2>&- <&-"}) {
     Start("--log-level debug", output);
     AwaitReady();
-    EXPECT_EQ(Ask({"try", "k"}).exit_status.value, 0) << output;
+    EXPECT_EQ(Ask({"try", "k", "--ttl", "100ms"}).exit_status.value, 0)
+        << output;
     EXPECT_EQ(Leave(), 0) << output;
   }
 }

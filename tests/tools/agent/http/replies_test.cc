@@ -134,7 +134,8 @@ TEST(RepliesTest, ARefusalNamesTheHolder) {
       Exchange(PostAcquire(),
                {{.answer = {.outcome = Outcome::kHeld, .holder = holder}}})
           .body;
-  EXPECT_EQ(body.at("token"), "7");
+  EXPECT_FALSE(body.contains("token"));
+  EXPECT_EQ(body.at("holder").at("token"), "7");
   EXPECT_EQ(body.at("holder").at("name"), "n1");
 }
 
