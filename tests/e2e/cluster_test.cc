@@ -132,7 +132,7 @@ TEST_F(ClusterTest, ADeadHoldersLockPassesOnWhenItsLeaseEndsAndNotBefore) {
   const int leader = FindLeader();
   const int holder = (leader + 1) % 3;
   const int waiter = (leader + 2) % 3;
-  ASSERT_EQ(Ask(holder, {"try", "printer", "--ttl", "1m"}).exit_status.value,
+  ASSERT_EQ(Ask(holder, {"try", "printer", "--ttl", "8s"}).exit_status.value,
             0);
   ChildProcess waiting = cluster_->Begin(waiter, {"lock", "printer"}).value();
   ASSERT_TRUE(AwaitWaiters("printer", 1));
@@ -174,11 +174,15 @@ TEST_F(ClusterTest, LocksSurviveTheDeathOfTheLeader) {
   EXPECT_EQ(cluster_->AwaitVoters(leader, Patience()), absl::OkStatus());
 }
 
-TEST_F(ClusterTest, WhoLeavesReleasesAtOnce) {
-  ASSERT_EQ(Ask(0, {"try", "printer", "--ttl", "1m"}).exit_status.value, 0);
+TEST_F(ClusterTest, AScriptsLockOutlastsTheLeaveOfItsAgent) {
+  const Reply taken = Ask(0, {"try", "printer", "--ttl", "1m"});
+  ASSERT_EQ(taken.exit_status.value, 0);
   ChildProcess waiting = cluster_->Begin(1, {"lock", "printer"}).value();
   ASSERT_TRUE(AwaitWaiters("printer", 1));
   EXPECT_EQ(Ask(0, {"leave"}).exit_status.value, 0);
+  EXPECT_EQ(Ask(2, {"release", "printer", "--token", TokenOf(taken).ToString()})
+                .exit_status.value,
+            0);
   const Reply granted = AgentCluster::Finish(waiting, absl::Now() + Patience());
   EXPECT_EQ(granted.exit_status.value, 0) << granted.text;
   EXPECT_EQ(cluster_->ProcessOf(0).Wait(absl::Now() + Patience()).value().value,

@@ -184,7 +184,7 @@ TEST(NoClusterTest, AnAgentWhoseSeedIsSilentKeepsTryingAndLocksAreUnavailable) {
   ChildProcess agent =
       ChildProcess::Start({FindCachalot().value(), "agent", "--bind", address,
                            "--join", "127.0.0.1:1", "--socket", socket,
-                           "--state-dir="})
+                           "--state-dir=", "--request-timeout", "600ms"})
           .value();
   ASSERT_TRUE(Eventually("the agent's socket", Patience(), [&] {
                 return Cachalot({"status", "--agent", socket}).exit_status.ok();
@@ -404,9 +404,9 @@ TEST_F(OneAgentTest, ALockThatNobodyWasToldOfIsGivenBack) {
   EXPECT_EQ(Release("unheard", Try("unheard")).exit_status.value, 0);
 }
 
-// The agent stops after it has granted the lock, and before it has heard that
-// somebody was told of it.
-TEST_F(OneAgentTest, ALockThatTheAgentDidNotConfirmIsGivenBack) {
+// The agent stops after it has granted the lock, and before the command has
+// printed the token.
+TEST_F(OneAgentTest, AGrantedLockNeedsNoFurtherAnswerOfTheAgent) {
   // On a busy machine its threads may run for a while after the signal.
   const std::string script = absl::StrCat(
       "C=", FindCachalot().value(), "; A='--agent ", cluster_->SocketOf(0),
@@ -419,10 +419,8 @@ TEST_F(OneAgentTest, ALockThatTheAgentDidNotConfirmIsGivenBack) {
   const CommandResult result =
       RunCommand({"/bin/sh", "-c", script}, absl::Now() + Patience()).value();
   cluster_->ProcessOf(0).Signal(SIGCONT);
-  EXPECT_THAT(result.output,
-              AllOf(HasSubstr("lost stuck"), HasSubstr("code 4")));
-  const std::string token = TokenIn(Ask({"lock", "stuck", "--wait", "5s"}));
-  EXPECT_EQ(Release("stuck", token).exit_status.value, 0);
+  EXPECT_THAT(result.output, HasSubstr("code 0"));
+  EXPECT_EQ(Ask({"try", "stuck"}).exit_status.value, 1);
 }
 
 TEST_F(OneAgentTest, ContradictingFlagsAreRefused) {
@@ -534,7 +532,8 @@ TEST_F(OneAgentTest, AnAdministratorTakesALockWithAReason) {
   EXPECT_EQ(revoked.exit_status.value, 0) << revoked.output;
   EXPECT_THAT(revoked.output, AllOf(HasSubstr("revoked forced from n1"),
                                     HasSubstr(token), HasSubstr("at most")));
-  // Its holder is this very agent, which gives it back at once.
+  EXPECT_EQ(Ask({"try", "forced"}).exit_status.value, 1) << "it may work on";
+  EXPECT_EQ(Release("forced", token).exit_status.value, 0);
   EXPECT_EQ(Ask({"lock", "forced", "--wait", "20s"}).exit_status.value, 0);
   EXPECT_EQ(Release("forced", token).exit_status.value, 3);
   EXPECT_EQ(Ask({"release", "forced-free", "--force", "--reason", "it hangs"})

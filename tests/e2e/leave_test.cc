@@ -90,7 +90,7 @@ TEST_F(LeaveTest, TheFounderOfTwoLeaves) {
   Start(0);
   Start(1);
   EXPECT_EQ(Status(0)["survival"]["deaths"], 0);
-  ASSERT_TRUE(Run(0, {"try", "job", "--ttl", "1h"}).exit_status.ok());
+  ASSERT_TRUE(Run(0, {"try", "job", "--ttl", "2s"}).exit_status.ok());
   EXPECT_TRUE(Run(0, {"leave"}).exit_status.ok());
   EXPECT_EQ(ExitCodeOf(0), 0);
   const CommandResult granted = Run(1, {"lock", "job", "--wait", "20s"});

@@ -30,9 +30,10 @@ class HttpTest(ClusterTest):
         self.assertTrue(grant["portable"])
         self.assert_promised(grant, 29)
         lock = {"key": "k", "token": grant["token"]}
-        a.ask("try", "of-the-session")
+        a.post("acquire", key="outlasts-the-session", ttl="2s")
         a.end()
-        self.assertEqual(b.post("acquire", key="of-the-session", ttl=1, wait=50)["status"], 200)
+        later = b.post("acquire", key="outlasts-the-session", ttl=1, wait=50)
+        self.assertEqual(later["status"], 200)
         self.assertEqual(b.post("acquire", key="more", ttl="1s")["status"], 409)
         self.assertEqual(b.post("check", **lock)["status"], 503)
         renewed = b.post("renew", **lock)
@@ -104,12 +105,13 @@ class HttpTest(ClusterTest):
         self.assertEqual(b.post("cancel", **claim)["status"], 200)
         self.assertEqual(b.post("acquire", key="k", ttl=1)["status"], 200)
 
-    def test_leave_ends_a_lock_but_not_before_its_promise(self):
+    def test_leave_leaves_a_lock_to_the_other_agents(self):
         a, b, _ = self.start_cluster("--leave-timeout", "300ms")
-        grant = a.post("acquire", key="k", ttl="3s")
+        token = a.post("acquire", key="k", ttl="1m")["token"]
         a.ask("leave")
-        self.assertEqual(b.post("renew", key="k", token=grant["token"])["status"], 409)
-        self.assert_kept_until_its_end(grant, b)
+        renewed = b.post("renew", key="k", token=token, ttl="2s")
+        self.assertEqual(renewed["status"], 200)
+        self.assertEqual(b.post("release", key="k", token=token)["status"], 200)
 
     def test_a_request_before_a_half_close_is_answered(self):
         agent = self.start_cluster()[0]
@@ -120,11 +122,11 @@ class HttpTest(ClusterTest):
             connection.sock.shutdown(socket.SHUT_WR)
             self.assertEqual(connection.finish()["status"], 200)
 
-    def test_a_job_and_the_agents_own_locks_are_not_another_clients(self):
+    def test_a_scripts_token_proves_its_lock_but_that_of_a_job_does_not(self):
         a, b, _ = self.start_cluster()
         token = a.ask("try", "k")["token"]
         for route in ("renew", "release"):
-            self.assertEqual(b.post(route, key="k", token=token)["status"], 409)
+            self.assertEqual(b.post(route, key="k", token=token)["status"], 200)
         self.start([a.words[0], "run", "job", "--agent", a.socket, "--", "sleep", "600"])
         await_true("the job", lambda: a.ask("locks", "--prefix", "job")["locks"])
         token = a.ask("locks", "--prefix", "job")["locks"][0]["token"]

@@ -17,12 +17,12 @@ class AgentSearchTest : public LeaseHolderTest {
                .key = "inner", .ttl = kLease, .holding = {FencingToken(3)}});
   }
   // A write that the first agent refuses.
-  LockSearch RefusedWrite(Outcome refusal) {
+  LockSearch RefusedWrite(Outcome refusal, uint64_t secret = 0) {
     Turn();
     LockSearch search(
         now_,
         ToClientRequest(
-            {.operation = kSetValue, .token = token_, .is_portable = true}),
+            {.operation = kSetValue, .token = token_, .secret = secret}),
         absl::Seconds(5), holder_);
     Turn();
     Fail(kSetValue, refusal);
@@ -102,7 +102,7 @@ TEST_F(AgentSearchTest, AWriteIsSentOnceAfterAPauseAndThenAwaited) {
 }
 
 TEST_F(AgentSearchTest, TheSearchForAMovingLockPollsForAnAgent) {
-  LockSearch search = RefusedWrite(Outcome::kUnavailable);
+  LockSearch search = RefusedWrite(Outcome::kUnavailable, /*secret=*/1);
   down_ = {0, 1};
   Advance(search);
   const absl::Duration pause = search.NextDeadline() - now_;

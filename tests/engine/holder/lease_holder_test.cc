@@ -660,10 +660,9 @@ TEST_F(LockSearchTest, AnOwnerIsSoughtAtOneAgent) {
 }
 
 TEST_F(LockSearchTest, TheWriteOfAJobFollowsItsLockUntilTheTimeout) {
-  EXPECT_EQ(
-      Search({.operation = kSetValue, .token = token_, .is_portable = true},
-             {{0, Outcome::kUnavailable}, {1, Outcome::kUnavailable}}),
-      Outcome::kUnavailable);
+  EXPECT_EQ(Search({.operation = kSetValue, .token = token_, .secret = 1},
+                   {{0, Outcome::kUnavailable}, {1, Outcome::kUnavailable}}),
+            Outcome::kUnavailable);
   EXPECT_GT(Count(kSetValue), 10U);
 }
 

@@ -236,6 +236,8 @@ TEST_F(LockTableDecoderTest, RefusesHoldersThatCannotShareALock) {
   ShareA(two_of_three, two_of_three);
   EXPECT_EQ(TakeError(), "holders that cannot have one lock");
   ShareA(two_of_three, {.permits = 4, .takes = 1});
+  EXPECT_EQ(TakeError(), "none");
+  ShareA(two_of_three, kShared);
   EXPECT_EQ(TakeError(), "holders out of order, or with other permits");
   ClaimDraft& twin = ShareA(kShared, kShared);
   twin.session = 0;

@@ -163,13 +163,12 @@ TEST_F(AgentDriverTest, ModesConversionsAndWatchesWork) {
   EXPECT_TRUE(Briefly(client->Lock("cached", LongTtl(), {.cache = true})).ok());
 }
 
-TEST_F(AgentDriverTest, ClosingAClientFreesItsLocksAndLeavesTheAgent) {
+TEST_F(AgentDriverTest, DestroyingAClientFreesNoLockThatHasAHandle) {
   auto client = Client(SocketOf("a"));
   const HeldLock lock = client->Lock("key", LongTtl()).value();
   client.reset();
   EXPECT_EQ(lock.loss_reason(), LossReason::kClosed);
-  EXPECT_TRUE(
-      Briefly(agent_->Lock("key", LongTtl(), {.wait = LongWait()})).ok());
+  EXPECT_FALSE(Briefly(agent_->TryLock("key", LongTtl())).ok());
 }
 
 // Its program may be alive, and believe in what it was promised.

@@ -349,7 +349,7 @@ class AgentTest(CommandLineTest):
     def test_a_revocation_says_what_has_become_of_the_grant(self):
         self.output("try", "plain", "--ttl", "1h")
         said = self.output("release", "plain", "--force", "--reason", "hung")
-        self.assertIn("was not told", said)
+        self.assertIn("when its holder releases it, within 1m at most", said)
         revoke = f"trap '' TERM; {PROGRAM} release held --force --reason hung"
         said = self.cachalot("run", "held", "--", "sh", "-c", revoke).stdout
         self.assertIn("ends when its holder releases it", said)

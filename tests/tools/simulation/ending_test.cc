@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <stop_token>
 #include <utility>
 
@@ -48,12 +49,14 @@ TEST(SimulatedEndTest, NoEndPassesALockOnDuringAStep) {
     StepJudge judge(sim);
     bool has_ended = false;
     sim.Run([&](Coordinator& cluster, const std::stop_token& shutdown) {
+      // An end waits for the work, so the work must not wait for this task.
+      std::optional<Simulation::Task> end;
       const auto work = [&](const HeldLock& lock) {
         Simulation::Task steps = sim.Start([&] { judge.Work(lock); });
         if (std::exchange(has_ended, true)) return;
         sim.Sleep(100ms);
-        Simulation::Task end = sim.Start(
-            [&] { kEnds[sim.seed() % kEnds.size()](cluster).IgnoreError(); });
+        end.emplace(sim.Start(
+            [&] { kEnds[sim.seed() % kEnds.size()](cluster).IgnoreError(); }));
         steps.Join();
       };
       const LockOptions kept = {.stop = shutdown, .renew = true};

@@ -49,10 +49,8 @@ TEST(MistakesTest, AnIgnoredStopSignal) {
             "two leaders work at a time");
 }
 
-TEST(MistakesTest, AShutdownAfterAPlainCampaign) {
-  const SimulationResult result =
-      FindMistake(LeaderMistake::kShutdownAfterCampaign);
-  EXPECT_EQ(result.failure, "two leaders work at a time");
+TEST(MistakesTest, AShutdownAfterAPlainCampaignIsNoMistake) {
+  EXPECT_EQ(FindMistake(LeaderMistake::kShutdownAfterCampaign).failure, "");
 }
 
 TEST(MistakesTest, TheCorrectedDepositRaisesNoAlarm) {
