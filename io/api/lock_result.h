@@ -22,6 +22,8 @@ class [[nodiscard]] LockResult : public absl::StatusOr<HeldLock> {
   LockResult(absl::StatusOr<HeldLock> result) : StatusOr(std::move(result)) {}
   using StatusOr::operator=;
 
+  // NOLINTBEGIN(bugprone-derived-method-shadowing-base-method): hiding the
+  // base's forms for a temporary is the purpose of this class.
   bool ok() const& { return StatusOr::ok(); }
   const absl::Status& status() const& { return StatusOr::status(); }
   const HeldLock* operator->() const& { return StatusOr::operator->(); }
@@ -35,6 +37,7 @@ class [[nodiscard]] LockResult : public absl::StatusOr<HeldLock> {
   void status() const&& = delete;       // keep the result, or use a LockSet
   void operator->() const&& = delete;   // keep the result, or use a LockSet
   void IgnoreError() const&& = delete;  // keep the result, or use a LockSet
+  // NOLINTEND(bugprone-derived-method-shadowing-base-method)
 };
 
 }  // namespace cachalot

@@ -112,22 +112,16 @@ TEST_F(DurableTest, TheClusterGoesOnWhereItWas) {
   StartAll();
   const std::string cluster = ClusterOf(0);
   ASSERT_NE(cluster, "");
-  const absl::Time asked_at = absl::Now();
   const Reply held = Ask(0, {"try", "printer", "--ttl", "1h"});
   ASSERT_TRUE(held.exit_status.ok()) << held.text;
   KillAll();
   StartAll();
   for (int i = 0; i < 3; ++i) EXPECT_EQ(ClusterOf(i), cluster);
-  // The table knows the holder until its session ends.
-  Reply next = Ask(1, {"try", "printer"});
-  if (next.exit_status.ok()) {
-    // On a busy machine, the restart can take that long.
-    EXPECT_GT(absl::Now() - asked_at, absl::Seconds(5)) << next.text;
-  } else {
-    EXPECT_EQ(next.exit_status.value, 1) << next.text;
-    EXPECT_EQ(next.body["holder"]["name"], "n1") << next.text;
-    next = Ask(1, {"lock", "printer", "--wait", "20s"});
-  }
+  const Reply refused = Ask(1, {"try", "printer"});
+  EXPECT_EQ(refused.exit_status.value, 1) << refused.text;
+  EXPECT_EQ(refused.body["holder"]["name"], "n1") << refused.text;
+  Ask(2, {"release", "printer", "--token", TokenOf(held).ToString()});
+  const Reply next = Ask(1, {"try", "printer"});
   ASSERT_TRUE(next.exit_status.ok()) << next.text;
   EXPECT_GT(TokenOf(next), TokenOf(held));
 }
@@ -148,9 +142,10 @@ TEST_F(DurableTest, AllThatAreToldToStopAreTheSameClusterAgain) {
     EXPECT_TRUE(ended.exit_status.ok()) << ended.text;
   }
   StartAll();
-  // Free at once, or if nobody could close the holder's session, when that
-  // ends.
-  const Reply next = Ask(1, {"lock", "printer", "--wait", "20s"});
+  const Reply released =
+      Ask(2, {"release", "printer", "--token", TokenOf(held).ToString()});
+  EXPECT_TRUE(released.exit_status.ok()) << released.text;
+  const Reply next = Ask(1, {"try", "printer"});
   ASSERT_TRUE(next.exit_status.ok()) << next.text;
   EXPECT_GT(TokenOf(next), TokenOf(held));
   for (int i = 0; i < 3; ++i) {

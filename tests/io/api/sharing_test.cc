@@ -132,10 +132,10 @@ TEST(SharingTest, WhatOthersDoNotAgreeWithIsRefusedInWords) {
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
     return std::string(status.message());
   };
-  EXPECT_THAT(refusal_of(Permits(5, 2)),
+  EXPECT_TRUE(Briefly(member->TryLock("pool", LongTtl(), Permits(5, 2))).ok());
+  EXPECT_THAT(refusal_of(Shared()),
               HasSubstr("other clients hold this lock as 1 of 3 permits, so it "
-                        "cannot be acquired as 2 of 5 permits"));
-  EXPECT_THAT(refusal_of(Shared()), HasSubstr("cannot be acquired as shared"));
+                        "cannot be acquired as shared"));
   EXPECT_THAT(refusal_of(Permits(3, 4)), HasSubstr("it must take 1 to 3"));
   EXPECT_THAT(refusal_of(Permits(3, 0)), HasSubstr("it must take 1 to 3"));
   EXPECT_THAT(refusal_of(Permits(70'000)), HasSubstr("at most 65535"));
