@@ -164,10 +164,11 @@ class OperationsTest(unittest.TestCase):
         ):
             self.assertIn(f"{client} for ", output_of(PROGRAM, *words, "--agent", agent.socket))
 
-    def test_another_number_of_permits_waits(self):
+    def test_each_request_counts_by_its_own_number_of_permits(self):
         agent = self.start("--state-dir", self.data)
         token = agent.ask("try", "pool", "--permits", "3")["token"]
-        new = self.spawn(*agent.command("run", "pool", "--permits=4", "--wait=1m", "--", "true"))
+        self.assertEqual(agent.run("run", "pool", "--permits=4", "--", "true").returncode, 0)
+        new = self.spawn(*agent.command("run", "pool", "--permits=1", "--wait=1m", "--", "true"))
         await_true("the waiter", lambda: agent.ask("why", "pool")["locks"][0]["waiters"])
         agent.run("release", "pool", "--token", token)
         self.assertEqual(new.wait(PATIENCE_S), 0)
