@@ -58,6 +58,19 @@ class MemberTest(unittest.TestCase):
 
         self.assertEqual(asyncio.run(hold()), 0)
 
+    def test_the_end_of_an_async_block_frees_a_revoked_lock(self):
+        member = cachalot.Member("127.0.0.1:0", seeds=[self.agent.address], session_ttl=600)
+        self.addCleanup(member.close)
+
+        async def hold():
+            with self.assertRaisesRegex(cachalot.LockLost, "revoked"):
+                async with member.lock_async(self.key, 600) as held:
+                    self.revoke(self.key)
+                    await held.lost
+            self.client.lock(self.key, wait=20).release()
+
+        asyncio.run(asyncio.wait_for(hold(), PATIENCE_S))
+
     def test_a_release_is_no_loss(self):
         with self.member.lock(self.key) as held:
             lost = held.lost

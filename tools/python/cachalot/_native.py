@@ -124,6 +124,10 @@ class MemberGrant(Grant):
             _unpatched.start_thread(release, ())
         return done
 
+    def end_use(self) -> None:
+        self._loss = self.loss_reason()
+        self.resign()
+
     def _is_lost(self) -> bool:
         return self.remaining() == 0 and self.loss_reason() != "released"
 
