@@ -46,6 +46,7 @@ EXEMPTIONS = [Exemption(*each) for each in [
     ("names", {CPP, COMMANDS}, CONTRACT,
      "C++ and the commands also redial known addresses, and may distrust whole names."),
     ("endless-waits", {CPP, COMMANDS}, CONTRACT, "(In C++, a wait ends then.)"),
+    ("one-client", {COMMANDS}, CONTRACT, "(Each command is a new client.)"),
     ("all-causes", {CPP, COMMANDS}, CONTRACT,
      "In C++ and the commands, it describes only the agent in use."),
     ("quarterly", {COMMANDS}, CONTRACT, "renews twice a second"),

@@ -20,7 +20,7 @@ def _elect(world: World) -> None:
     world.hub.post("acquire", key=f"election/{world.key}", owner="ann", ttl="1h")
 
 
-@rule("2.7")
+@rule("2.7", "one-client")
 def waits_that_begin_in_an_outage_outlast_it(world: World) -> None:
     relay = world.relay()
     client = world.client(relay.address)
