@@ -83,6 +83,29 @@ class ScriptLockTest(RunbookTest):
         self.assertEqual((holder["token"], holder["name"]), (token, first.name))
         self.assertIsNone(moves.poll())
 
+    def test_a_waiter_that_was_stopped_at_its_grant_gets_its_whole_lease(self):
+        (agent,) = self.start_cluster(1)
+        token = agent.ask("try", "key", "--ttl", "10m")["token"]
+        waiter = self.spawn(*agent.command("lock", "key", "--ttl", "50s", "--owner", "late"))
+        await_true("the wait", lambda: agent.ask("locks", "--waiters", "key")["waiters"])
+        waiter.send_signal(signal.SIGSTOP)
+        self.succeed(agent, "release", "key", "--token", token)
+
+        def left():
+            return sum(lock["lease_remaining_ms"] for lock in agent.ask("locks")["locks"])
+
+        await_true("a used lease", lambda: 0 < left() < 45_000)
+        waiter.send_signal(signal.SIGCONT)
+        self.assertEqual(waiter.wait(PATIENCE_S), 0)
+        self.assertGreater(left(), 45_000)
+
+    def test_holding_says_to_renew_a_lock_of_another_agent(self):
+        own, first, *_ = self.start_four()
+        token = first.ask("try", "key", "--mode", "shared", "--ttl", "10m")["token"]
+        self.assertIn("renew it at this agent", own.run("try", "key", "--holding", token).stderr)
+        self.succeed(own, "renew", "key", "--token", token)
+        self.succeed(own, "try", "key", "--holding", token)
+
     def test_a_wait_and_a_watch_outlast_their_agent(self):
         own, first, *_ = self.start_four()
         token = first.ask("try", "key", "--ttl", "10m")["token"]

@@ -133,8 +133,8 @@ void AddDemand(CLI::App& command, LockArguments& lock) {
                       "exclusive, shared, protected-write, concurrent-write, "
                       "concurrent-read or null [exclusive]");
   AddOption(command, "--permits", "N", lock.demand.permits,
-            "make the lock a semaphore with N permits; a client with "
-            "another N waits until the holders are gone")
+            "make the lock a semaphore, and take it only if at most N "
+            "permits are then taken")
       ->check(CLI::Range(1, static_cast<int>(kPermitsMax)))
       ->excludes("--mode");
   AddOption(command, "--takes", "N", lock.takes, "acquire N of the permits [1]")

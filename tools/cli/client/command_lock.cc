@@ -43,9 +43,15 @@ Answer CommandLock::Acquire(AcquireRequest request) {
     request.ttl = std::min(request.ttl, limits::ValidityMax());
   }
   key_ = request.key;
+  const bool names_held_locks = !request.holding.empty();
   last_request_ = last_request_.Next();
   session_->holder().Submit(Now(), last_request_, std::move(request));
   Answer answer = AwaitGrant(wait);
+  if (answer.outcome == Outcome::kNotHeld && names_held_locks) {
+    answer.text =
+        "a lock of --holding has ended, or this agent has not renewed it "
+        "since its start; if it is still held, renew it at this agent first";
+  }
   if (answer.outcome != Outcome::kOk) {
     CleanUp(Interrupted() && role_ == HolderRole::kJob
                 ? kInterruptedCleanUpTimeout

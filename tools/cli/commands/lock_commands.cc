@@ -197,8 +197,10 @@ ExitCode Acquire(const ClientOptions& options, const LockArguments& arguments) {
     return absl::StrCat(why, is_released ? "; the lock was released"
                                          : "; the lock may stay for its lease");
   };
-  // An acquire asks for at most this (contract.md, rule 1.10).
-  if (arguments.ttl > limits::ValidityMax()) {
+  // An acquire asks for at most this (contract.md, rule 1.10), and the lease
+  // may have begun while this process was stopped.
+  if (arguments.ttl > limits::ValidityMax() ||
+      lock.Left() + absl::Seconds(1) < arguments.ttl) {
     Answer renewed = lock.Renew(arguments.ttl);
     if (renewed.outcome != Outcome::kOk) {
       renewed.text = give_back(absl::StrCat("the whole lease was not confirmed",
