@@ -102,7 +102,7 @@ class ScriptLockTest(RunbookTest):
     def test_holding_says_to_renew_a_lock_of_another_agent(self):
         own, first, *_ = self.start_four()
         token = first.ask("try", "key", "--mode", "shared", "--ttl", "10m")["token"]
-        self.assertIn("renew it at this agent", own.run("try", "key", "--holding", token).stderr)
+        self.assertIn("renew it at this agent", own.run("try", "key", "--holding", token).stdout)
         self.succeed(own, "renew", "key", "--token", token)
         self.succeed(own, "try", "key", "--holding", token)
 
