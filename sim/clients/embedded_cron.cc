@@ -29,7 +29,11 @@ void EmbeddedCron::Hear(World& world, const Notice& notice) {
   if (const auto* const answered = std::get_if<AnswerRequest>(&notice.what)) {
     const auto request = requests_.extract(answered->request);
     if (request.empty()) return;
-    scheduler_->OnAnswer(Now(world), request.mapped(), answered->answer);
+    // All machines of this world have wrong wall clocks, to test the tokens.
+    // But a restore repeats no tick only if the runner's time is right.
+    Answer answer = answered->answer;
+    answer.voter_clocks.clear();
+    scheduler_->OnAnswer(Now(world), request.mapped(), answer);
   } else if (const auto* const change =
                  std::get_if<NotifyHolder>(&notice.what)) {
     scheduler_->OnNotice(Now(world), *change);
