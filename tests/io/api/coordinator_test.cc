@@ -238,9 +238,12 @@ TEST_P(BothModesTest, ALeaseThatIsNotRenewedIsLostAndPassesOn) {
   EXPECT_EQ(first->remaining(), absl::ZeroDuration());
   EXPECT_EQ(first->state(), Belief::kLost);
   EXPECT_GT(second->token(), first->token());
+  // The state follows the clock, but the callback needs the member's thread.
+  const auto is_told = [&] {
+    return !changes.empty() && changes.back().belief == Belief::kLost;
+  };
   const absl::MutexLock lock(&mutex);
-  ASSERT_FALSE(changes.empty());
-  EXPECT_EQ(changes.back().belief, Belief::kLost);
+  ASSERT_TRUE(mutex.AwaitWithTimeout(absl::Condition(&is_told), LongWait()));
   EXPECT_EQ(changes.back().reason, LossReason::kExpired);
   EXPECT_EQ(changes.back().token, first->token());
 }
