@@ -457,11 +457,13 @@ bool Node::IsOfLatestProcess(const Envelope& envelope, const Origin& origin) {
 }
 
 // To the others the node has crashed for good. It proves nothing about its
-// votes: a later process may give them yet.
+// votes: a later process may give them yet. Nor does its word count under the
+// new id, because the processes that it knows may be clones too.
 void Node::GiveUpOldId(const Origin& origin) {
   metadata_.mutable_memory().ForgetVotes();
   StartOver(ClusterDissolved::Reason::kOldState, ClusterId(),
             origin.SourceListener());
+  witness_ = Witness();
   if (!core_.options.memory.has_value()) return;
   metadata_.mutable_memory().has_given_up = true;
   metadata_.Save(core_);

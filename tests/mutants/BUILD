@@ -601,6 +601,7 @@ mutants(
             "//engine/node:node_events.cc": [
                 "backup_speaks_for_its_id",
                 "copy_votes_before_it_has_asked",
+                "former_clone_vouches_for_a_clone",
                 "starts_over_instead_of_leaving",
             ],
             "//engine/core:voter_health.cc": ["disk_voter_replaced_soon"],

@@ -151,6 +151,37 @@ TEST_F(OldStateTest, OfTwoCopiesOneGivesWay) {
   }
 }
 
+// Each copy has heard a later process than the original under the other's id.
+TEST_F(OldStateTest, CopiesThatHaveMetDoNotOustTheOriginals) {
+  const std::vector<NodeId> ids = {IdOf(1), IdOf(2), IdOf(3)};
+  const SavedState second = cluster_.DiskOf(2);
+  const SavedState third = CopyAndGoOn(3);
+  cluster_.filter = [](int from, const Address& to, const std::string&) {
+    return (from > 3) ==
+           (to == TestCluster::AddressOf(4) || to == TestCluster::AddressOf(5));
+  };
+  for (const int copy : {4, 5}) {
+    cluster_.StartWithDisk(copy, copy == 4 ? second : third,
+                           [copy](NodeOptions& options) {
+                             KeepLog(options);
+                             options.seeds = {TestCluster::AddressOf(9 - copy)};
+                           });
+  }
+  ASSERT_TRUE(cluster_.RunUntil(
+      [this] { return !cluster_.node(4).consensus().leader().IsNone(); }));
+  cluster_.filter = nullptr;
+  ASSERT_TRUE(cluster_.RunUntil([&] {
+    return IdOf(4) != ids[1] && IdOf(5) != ids[2] &&
+           AllVote(cluster_, {1, 2, 3, 4, 5});
+  }));
+  for (const int copy : {4, 5}) {
+    EXPECT_EQ(cluster_.Ask(1, TransferLeaderRequest{IdOf(copy)}).outcome,
+              Outcome::kOk);
+    cluster_.Run(absl::Seconds(15));
+    EXPECT_EQ((std::vector{IdOf(1), IdOf(2), IdOf(3)}), ids);
+  }
+}
+
 // The last process had told the leader that more was saved, by its answers
 // alone, as earlier versions do.
 TEST_F(OldStateTest, WhoLostItsLastWritesIsNoVoterAnyMore) {
