@@ -10,6 +10,28 @@
 #include "engine/types/limits.h"
 
 namespace cachalot {
+namespace {
+
+// Its holder may have asked for a long lease, and need not come back before the
+// end of that lease.
+bool IsUnattended(const ClientRenewal& renewal) {
+  return renewal.terms.binding != GrantTerms::Binding::kConnection &&
+         renewal.former_holder == 0;
+}
+
+void BeginMove(AgentCore& core, const CallOrigin& origin,
+               ClientRenewal&& renewal) {
+  AcquireRequest body = {.key = renewal.key,
+                         .ttl = renewal.terms.ttl,
+                         .owner = renewal.owner,
+                         .portable = {.holder = renewal.terms.holder,
+                                      .resumes = renewal.token,
+                                      .former_holder = renewal.former_holder},
+                         .is_lent = true};
+  core.Begin({origin, MoveCall{std::move(renewal)}}, std::move(body));
+}
+
+}  // namespace
 
 // --- For a client ------------------------------------------------------------
 
@@ -29,19 +51,10 @@ void Renewals::Renew(const CallOrigin& origin, ClientRenewal&& renewal,
 void Renewals::Move(const CallOrigin& origin, ClientRenewal&& renewal) {
   if (keeper_.leave().has_begun())
     return core_.outbox.Send(origin.to, MemberIsLeaving());
-  if (renewal.terms.ttl == absl::ZeroDuration()) {
-    GetRequest body = {renewal.key, renewal.token};
-    core_.Begin({origin, FindTtlCall{std::move(renewal)}}, std::move(body));
-    return;
-  }
-  AcquireRequest body = {.key = renewal.key,
-                         .ttl = renewal.terms.ttl,
-                         .owner = renewal.owner,
-                         .portable = {.holder = renewal.terms.holder,
-                                      .resumes = renewal.token,
-                                      .former_holder = renewal.former_holder},
-                         .is_lent = true};
-  core_.Begin({origin, MoveCall{std::move(renewal)}}, std::move(body));
+  if (renewal.terms.ttl != absl::ZeroDuration() && !IsUnattended(renewal))
+    return BeginMove(core_, origin, std::move(renewal));
+  GetRequest body = {renewal.key, renewal.token};
+  core_.Begin({origin, FindTtlCall{std::move(renewal)}}, std::move(body));
 }
 
 void Renewals::Refresh(const CallOrigin& origin, Custody& custody) {
@@ -102,8 +115,15 @@ void Renewals::OnAnswer(const NodeCall& call, FindTtlCall& find,
   KeepIfInDoubt(call, find.renewal, answer.outcome);
   if (std::optional<AgentReply> refusal = RefuseUnlessPortable(answer))
     return core_.outbox.Send(call.origin.to, *std::move(refusal));
-  find.renewal.terms.ttl = answer.locks.front().portable_ttl;
-  Move(call.origin, std::move(find.renewal));
+  if (keeper_.leave().has_begun())
+    return core_.outbox.Send(call.origin.to, MemberIsLeaving());
+  const LockInfo& lock = answer.locks.front();
+  absl::Duration& ttl = find.renewal.terms.ttl;
+  if (ttl == absl::ZeroDuration()) ttl = lock.portable_ttl;
+  // The node reports the lock as lost at the end of the lease that it asks for.
+  if (IsUnattended(find.renewal) && ttl >= limits::TtlMin())
+    ttl = std::max(ttl, lock.lease_remaining);
+  BeginMove(core_, call.origin, std::move(find.renewal));
 }
 
 void Renewals::OnAnswer(RequestId request, const NodeCall& call, MoveCall& move,

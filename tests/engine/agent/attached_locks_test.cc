@@ -224,6 +224,7 @@ TEST_F(AttachedLocksTest, ALockThatReturnsAfterAnOvertakenMoveStaysPortable) {
               .secret = 7});
   DepartAfter(absl::ZeroDuration());
   for (int move = 0; move < 2; ++move) {
+    if (move == 1) Reply(Found());
     ASSERT_EQ(Last<AcquireRequest>().portable.resumes, kLock);
     Answer moved = {.outcome = Outcome::kOk,
                     .token = kLock,

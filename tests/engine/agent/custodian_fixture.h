@@ -126,6 +126,10 @@ class CustodianTest : public testing::Test {
                      .token = token_,
                      .secret = secret});
   }
+  // The answer to a read of a portable lock.
+  static Answer Found(absl::Duration portable_ttl = kLease) {
+    return {.outcome = Outcome::kOk, .locks = {{.portable_ttl = portable_ttl}}};
+  }
   uint64_t RenewAndBind(ConnectionId id, uint64_t secret = 7) {
     return Send(id, {.operation = kRenew,
                      .lock = {.key = "key", .ttl = lease_},

@@ -428,6 +428,7 @@ TEST_F(CustodianTest, ARenewalThatTheSessionCannotMakeMovesTheLock) {
   Hold();
   Name(kOwn, kRenew, 7);
   Complete(Outcome::kNotHeld);
+  Reply(Found());
   const auto& move = std::get<AcquireRequest>(submitted().at(0).body);
   EXPECT_TRUE(move.portable.resumes == token_ && move.key == "key");
 }

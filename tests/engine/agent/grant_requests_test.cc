@@ -31,9 +31,6 @@ class GrantRequestsTest : public CustodianTest {
          .what = PassLock{
              "key", token_, {.ttl = kLease, .secret = 8, .holder = 108}}});
   }
-  static Answer Found(absl::Duration portable_ttl = kLease) {
-    return {.outcome = Outcome::kOk, .locks = {{.portable_ttl = portable_ttl}}};
-  }
   const Custody& grant() const { return *custodian_.FindGrant(token_); }
 };
 
@@ -91,6 +88,21 @@ TEST_F(GrantRequestsTest, AMoveTakesItsTtlAndItsOwnerFromTheLockTable) {
   EXPECT_EQ(grant().confirmed_at, now_.fast);
 }
 
+// Otherwise the node would report the lock as lost when its own ttl has passed.
+TEST_F(GrantRequestsTest, TheMoveOfAnUnboundLockAsksForAllOfItsLease) {
+  for (const absl::Duration ttl : {absl::ZeroDuration(), absl::Seconds(30)}) {
+    Send(kOwn, {.operation = kRenew,
+                .lock = {.key = "key", .ttl = ttl},
+                .token = token_});
+    Answer read = Found(absl::Minutes(1));
+    read.locks.front().lease_remaining = absl::Minutes(9);
+    Reply(std::move(read));
+    ASSERT_FALSE(submitted().empty());
+    EXPECT_EQ(Last<AcquireRequest>().ttl, absl::Minutes(9));
+    Complete(Outcome::kNotHeld);
+  }
+}
+
 TEST_F(GrantRequestsTest, TwoMovesOfALockLeaveOneCustody) {
   RenewAndBind(kOwn);
   RenewAndBind(kOther);
@@ -117,6 +129,7 @@ TEST_F(GrantRequestsTest, ALockThatMovesBackKeepsItsOwnerAndItsKeys) {
   Name(kOwn, kRenew, 7);
   Notify(Belief::kLost, LossReason::kMoved);
   Complete(Outcome::kNotHeld);
+  Reply(Found());
   Reply(Held(token_));
   EXPECT_EQ(grant().owner, "me");
   EXPECT_EQ(grant().terms.keys, 2);

@@ -136,6 +136,7 @@ TEST_F(LapsedGrantsTest, AMoveByTheHolderEndsTheFormerBinding) {
               .lock = {.key = "key", .ttl = lease_},
               .token = token_,
               .secret = 7});
+  Succeed<GetRequest>(Found());
   Move();
   Kill(kOwn);
   ExpectNothingLeft();
