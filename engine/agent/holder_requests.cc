@@ -29,9 +29,13 @@ void HolderRequests::Serve(GrantRequest&& request) {
   // The node checks whether a write names one of the grant's keys.
   const bool is_write =
       std::holds_alternative<GrantRequest::Write>(request.what);
-  if (found == nullptr || !MayUse(claimant, *found) ||
-      (!is_write && found->key != request.key)) {
+  if (found == nullptr || !MayUse(claimant, *found))
     return requester_.Reply(LockNotHeld());
+  if (!is_write && found->key != request.key) {
+    return requester_.Refuse(
+        Outcome::kNotHeld,
+        "this token was granted for another key; name the first key of its "
+        "acquire");
   }
   if (found->is_unclaimed()) {
     // The holder can know of the grant only from another agent.

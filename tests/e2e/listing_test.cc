@@ -154,7 +154,7 @@ TEST_F(ListingTest, AWaitThatEndedSaysWhoHoldsTheLock) {
   EXPECT_THAT(refused.output,
               ContainsRegex("cannot acquire busy: still held by n1 \\(owner "
                             "job-7\\), token [0-9.]+; its lease has 9m[0-9]+s "
-                            "left, and may be renewed"));
+                            "left, unless it is renewed"));
   EXPECT_THAT(
       Ask(1, {"try", "busy"}).output,
       HasSubstr("cannot acquire busy: held by n1 (owner job-7), token "));

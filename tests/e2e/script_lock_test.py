@@ -59,6 +59,15 @@ class ScriptLockTest(RunbookTest):
         self.assertNotIn("token", json.loads(refused.stdout))
         self.assertEqual(json.loads(refused.stdout)["holder"]["token"], token)
 
+    def test_a_release_by_a_further_key_is_refused_for_that_reason(self):
+        own, other, *_ = self.start_four()
+        token = own.ask("try", "a", "--also", "b")["token"]
+        for agent in own, other:
+            refused = agent.run("release", "b", "--token", token)
+            self.assertEqual(refused.returncode, NOT_HELD)
+            self.assertIn("another key", refused.stdout)
+        self.succeed(own, "release", "a", "--token", token)
+
     def test_a_plain_write_keeps_a_stored_value(self):
         (agent,) = self.start_cluster(1)
         self.store(agent, "offset", "100")

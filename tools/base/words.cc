@@ -30,12 +30,12 @@ std::string TimesLeftInWords(const LockInfo& lock) {
   if (lock.session_remaining == lock.lease_remaining) {
     return absl::StrCat(
         "its lease has ", Words(lock.lease_remaining), " left",
-        lock.revoke_reason.empty() ? ", and may be renewed" : "");
+        lock.revoke_reason.empty() ? ", unless it is renewed" : "");
   }
   return absl::StrCat(
       "its lease has ", Words(lock.lease_remaining),
       " left, its agent's session ", Words(lock.session_remaining),
-      lock.revoke_reason.empty() ? "; both may be renewed" : "");
+      lock.revoke_reason.empty() ? ", unless they are renewed" : "");
 }
 
 std::string ClientInWords(absl::string_view client, absl::Duration age) {

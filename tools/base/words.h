@@ -19,7 +19,7 @@ void Say(absl::string_view what, absl::Time time = absl::Now());
 std::string Words(absl::Duration duration);
 
 // Until when a lock is held: "its lease has 1m50s left, its agent's session
-// 8.6s; both may be renewed".
+// 8.6s, unless they are renewed".
 std::string TimesLeftInWords(const LockInfo& lock);
 
 // "alice@db1 pid 4711 (python3) for 4.2s"; empty without a client.

@@ -110,8 +110,11 @@ Asked ActOnLock(const ClientOptions& options, GrantRequest request,
   }
   Answer answer = CommandSession(options, HolderRole::kScript)
                       .Search({.secret = secret, .what = std::move(request)});
-  if (answer.outcome == Outcome::kNotHeld && answer.text.empty())
-    answer.text = "the lock has ended, or belongs to another client";
+  if (answer.outcome == Outcome::kNotHeld && answer.text.empty()) {
+    answer.text =
+        "the lock has ended, belongs to another client, or was acquired under "
+        "another key";
+  }
   if (answer.outcome != Outcome::kOk)
     return {.exit_code = Refuse(options, doing, answer)};
   return {.reply = LocalReply{{.answer = std::move(answer)}}};
