@@ -59,7 +59,7 @@ HeldLock& HeldLock::operator=(HeldLock&& other) noexcept {
 
 HeldLock::~HeldLock() { GiveUp(); }
 
-absl::string_view HeldLock::value(size_t number) const {
+absl::string_view HeldLock::value(size_t number) const& {
   if (number >= grant_->values().size()) return "";
   return grant_->values()[number];
 }

@@ -54,10 +54,14 @@ class [[nodiscard]] HeldLock {
   // Higher than that of every earlier grant in the cluster; with
   // LockOptions::cache, of every earlier one of this lock. To be handed to
   // what the lock protects, which refuses lower ones than it has seen.
-  FencingToken token() const { return grant_->token(); }
+  FencingToken token() const& { return grant_->token(); }
   // The value that the lock had when it was granted; empty: none. `number`: 1
   // is the first of LockOptions::also. Valid as long as this object.
-  absl::string_view value(size_t number = 0) const;
+  absl::string_view value(size_t number = 0) const&;
+  // A temporary would release the lock before either could be used. The
+  // compiler quotes these lines.
+  void token() const&& = delete;            // keep the lock in a variable
+  void value(size_t = 0) const&& = delete;  // keep the lock in a variable
 
   // For how much longer nobody else can hold the lock, by a fresh look at the
   // clock. Zero once it is lost, and from then on.

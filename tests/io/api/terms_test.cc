@@ -168,10 +168,14 @@ class CacheTest : public ThreeMembers {
   HeldLock Take(absl::Duration ttl = LongTtl()) {
     return eve_->Lock("k", ttl, {.wait = LongWait(), .cache = true}).value();
   }
+  FencingToken TokenOfOneUse() {
+    const HeldLock lock = Take();
+    return lock.token();
+  }
 };
 
 TEST_F(CacheTest, NeedsNeitherTheNetworkNorTheMembersThread) {
-  FencingToken last = Take().token();
+  FencingToken last = TokenOfOneUse();
   {
     const Silenced silenced(*eve_);
     for (int i = 0; i < 100; ++i) {
@@ -183,7 +187,7 @@ TEST_F(CacheTest, NeedsNeitherTheNetworkNorTheMembersThread) {
     }
   }
   EXPECT_GT(
-      bob_->Lock("k", LongTtl(), {.wait = absl::Seconds(10)}).value().token(),
+      Briefly(bob_->Lock("k", LongTtl(), {.wait = absl::Seconds(10)}))->token(),
       last);
 }
 
@@ -202,7 +206,7 @@ TEST_F(CacheTest, ARecallWaitsForTheUseAndThereIsNoOther) {
 }
 
 TEST_F(CacheTest, ACallThatCallsBackUsesItTooAndCanBeStopped) {
-  const uint64_t first = Take().token().number();
+  const uint64_t first = TokenOfOneUse().number();
   std::stop_source stop;
   std::promise<absl::Status> stopped;
   std::promise<uint64_t> next;
@@ -221,7 +225,7 @@ TEST_F(CacheTest, ACallThatCallsBackUsesItTooAndCanBeStopped) {
 TEST_F(CacheTest, TokensRiseBeyondThoseOfOneGrant) {
   FencingToken last;
   for (uint64_t i = 0; i < 2 * limits::kCachedTokensMax + 10; ++i) {
-    const FencingToken token = Take().token();
+    const FencingToken token = TokenOfOneUse();
     ASSERT_GT(token, std::exchange(last, token));
   }
   EXPECT_GT(Briefly(bob_->Lock("k", LongTtl()))->token(), last);

@@ -104,7 +104,7 @@ TEST_F(AgentDriverTest, ALockAndAWaitOutliveARestart) {
   EXPECT_TRUE(is_granted.WaitForNotificationWithTimeout(LongWait()));
   EXPECT_NE(lock.state(), Belief::kLost);
   EXPECT_TRUE(lock.Release().ok());
-  EXPECT_EQ(ann_->TryLock("key", LongTtl()).value().value(), "kept");
+  EXPECT_EQ(Briefly(ann_->TryLock("key", LongTtl()))->value(), "kept");
 }
 
 TEST_F(AgentDriverTest, ALockMovesFromASilentAgentAndSurvivesItsReturn) {

@@ -18,6 +18,9 @@ constexpr bool kCanBeTested =
     requires { std::declval<Result>().ok(); } ||
     requires { std::declval<Result>().status(); } ||
     requires { std::declval<Result>()->token(); } ||
+    requires { std::declval<Result>().value().token(); } ||
+    requires { (*std::declval<Result>()).token(); } ||
+    requires { std::declval<Result>().value().value(); } ||
     requires { std::declval<Result>().IgnoreError(); };
 
 TEST(LockResultTest, OnlyAResultThatIsKeptCanBeTested) {
