@@ -10,7 +10,7 @@
 
 namespace cachalot::tools {
 
-// Where an agent keeps what it remembers unless --state-dir says otherwise:
+// The data directory of an agent without --data-dir and --state-dir:
 //
 //   root         /var/lib/cachalot/CLUSTER/AGENT
 //   other users  $XDG_STATE_HOME/cachalot/CLUSTER/AGENT, or below
