@@ -296,7 +296,6 @@ sh_test(
     visibility = ["//tests:__pkg__"],
 ) for name in [
     "backups_test",
-    "default_directory_test",
     "destructive_commands_test",
     "failover_test",
     "full_disk_test",

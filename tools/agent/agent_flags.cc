@@ -45,16 +45,14 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
       .add_option_function<std::string>(
           "--state-dir",
           [&options](const std::string& path) { options.state_dir = path; },
-          "instead of --data-dir: keep the log in memory, so that a restart "
-          "of all agents loses locks and values, and store only metadata "
-          "here; empty for nothing")
+          "the directory for persistent cluster metadata; empty for none "
+          "[AGENT in /var/lib/cachalot/CLUSTER if root runs the agent, else in "
+          "$XDG_STATE_HOME/cachalot/CLUSTER; AGENT is the name or the port]")
       ->type_name("DIR")
       ->expected(0, 1);  // so that "--state-dir=" is an empty one
   AddOption(command, "--data-dir", "DIR", options.data_dir,
-            "the directory for the Raft log "
-            "[AGENT in /var/lib/cachalot/CLUSTER if root runs the agent, else "
-            "in $XDG_STATE_HOME/cachalot/CLUSTER; AGENT is the name or the "
-            "port]");
+            "instead of --state-dir: also store the Raft log, so that "
+            "locks and values survive a restart of all agents");
   AddChoice<bool>(
       command, "--fsync", options.fsync, {{"always", true}, {"none", false}},
       "with --data-dir: always (a grant waits for the disks of a quorum) or "

@@ -10,7 +10,6 @@
 #include "io/discovery/endpoints.h"
 #include "io/discovery/host_port.h"
 #include "io/discovery/seeds.h"
-#include "io/disk/state_dir.h"
 #include "tools/agent/flag_names.h"
 #include "tools/agent/state_place.h"
 
@@ -166,23 +165,10 @@ std::optional<uint16_t> PortOf(const std::string& bind) {
   return static_cast<uint16_t>(port);
 }
 
-absl::Status ChooseDirectory(AgentOptions& options) {
-  const uint16_t port = PortOf(options.bind).value_or(0);
-  // Without a name or a port, the next start could not find the directory.
-  if (options.state_dir.has_value() || !options.data_dir.empty() ||
-      (options.name.empty() && port == 0)) {
-    return absl::OkStatus();
-  }
-  options.data_dir = StatePlaces::OfThisUser().DirectoryOf(options.cluster,
-                                                           options.name, port);
-  const absl::Status usable =
-      options.data_dir.empty()
-          ? absl::FailedPreconditionError("this user has no home directory")
-          : StateDir::CheckWritable(options.data_dir);
-  if (usable.ok()) return usable;
-  return absl::Status(usable.code(),
-                      absl::StrCat("the agent has no place for its log: ",
-                                   usable.message(), "; pass --data-dir DIR"));
+std::string DefaultStateDirectory(const AgentOptions& options) {
+  if (!options.data_dir.empty()) return "";
+  return StatePlaces::OfThisUser().DirectoryOf(
+      options.cluster, options.name, PortOf(options.bind).value_or(0));
 }
 
 CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options) {

@@ -30,9 +30,9 @@ struct AgentOptions {
   std::vector<std::string> founders;
   bool bootstrap = false;
   std::optional<int> bootstrap_expect;
-  // Without either, ChooseDirectory() sets `data_dir`.
-  std::optional<std::string> state_dir;  // empty: no directory
-  std::string data_dir;
+  // Unset: StatePlaces::DirectoryOf(), if it can be made. Empty: none.
+  std::optional<std::string> state_dir;
+  std::string data_dir;  // empty: none
   std::string key_file;  // empty: none
   CertificateFiles certificates;
   std::string clients;      // empty: none
@@ -82,11 +82,10 @@ absl::Status InAgentTerms(const absl::Status& status,
 bool HasKeys(const AgentOptions& options);
 // Nothing if there is none: that is for the library to refuse.
 std::optional<uint16_t> PortOf(const std::string& bind);
-// Sets the default data directory, unless the user has chosen a directory or
-// none. It creates nothing, but fails if that directory could not be written.
-absl::Status ChooseDirectory(AgentOptions& options);
+// For an unset `state_dir`; empty: none.
+std::string DefaultStateDirectory(const AgentOptions& options);
 
-// Without the default socket and directory.
+// Without the default socket and state directory.
 CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options);
 
 }  // namespace cachalot::tools

@@ -19,6 +19,7 @@
 #include "io/api/coordinator_parts.h"
 #include "io/api/preparation.h"
 #include "io/discovery/endpoints.h"
+#include "io/disk/state_dir.h"
 #include "io/local/installation.h"
 #include "io/local/path.h"
 #include "io/os/file_bytes.h"
@@ -140,15 +141,19 @@ void WarnAboutMember(const AgentOptions& options, const Preparation& prepared) {
   }
 }
 
-// Chooses the socket and the directory as a start does.
+// Chooses the socket and the state directory as a start does.
 absl::Status ChooseDefaultPlaces(AgentOptions& options) {
-  absl::Status status = ChooseDirectory(options);
-  if (!options.socket.empty()) return status;
+  // The agent does without a default directory that it cannot create.
+  if (const std::string place = DefaultStateDirectory(options);
+      !options.state_dir.has_value() && (access(place.c_str(), F_OK) == 0 ||
+                                         StateDir::CheckWritable(place).ok())) {
+    options.state_dir = place;
+  }
+  if (!options.socket.empty()) return absl::OkStatus();
   const absl::StatusOr<std::string> socket =
       LocalSocketPlaces::OfThisUser().Check(PortOf(options.bind).value_or(0));
   options.socket = socket.value_or("");
-  status.Update(socket.status());
-  return status;
+  return socket.status();
 }
 
 absl::Status PrepareAsService(AgentOptions& options) {

@@ -10,7 +10,7 @@
 
 namespace cachalot::tools {
 
-// The data directory of an agent without --data-dir and --state-dir:
+// Where an agent keeps what it remembers unless --state-dir says otherwise:
 //
 //   root         /var/lib/cachalot/CLUSTER/AGENT
 //   other users  $XDG_STATE_HOME/cachalot/CLUSTER/AGENT, or below
