@@ -23,6 +23,7 @@ class WrongClockTest(unittest.TestCase):
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))
         (self.home / "fast.clock").write_bytes(bytes(3600))
         self.fast = {"LD_PRELOAD": os.path.abspath("tests/e2e/odd_machine.so"),
+                     "ASAN_OPTIONS": "verify_asan_link_order=0",
                      "ODD_MACHINE": str(self.home / "fast")}
         with unittest.mock.patch.dict(os.environ, self.fast):
             self.leader = self.start("leader", "--bootstrap")
