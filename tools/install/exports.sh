@@ -20,10 +20,10 @@ declared_names() {
 echo 'CACHALOT_C { global: cachalot_*; };'
 echo "CACHALOT_CXX_${version:?} {"
 echo '  global:'
-# Mangled names: the operators, then each name with its const members, vtable and type.
+# Mangled names: the operators, then each name with its qualified members, vtable and type.
 echo '    _ZN8cachalot[a-z][a-zA-Z]E*;'
 declared_names "$@" | while read -r name; do
-  for kind in N NK 'T[VIS]N'; do
+  for kind in N NK 'N[RO]' 'NK[RO]' 'T[VIS]N'; do
     echo "    _Z${kind}8cachalot${#name}${name}*;"
   done
 done
