@@ -20,8 +20,8 @@ TEST(WordsTest, ShowsTheLeaseAndTheSessionApart) {
   EXPECT_EQ(TimesLeftInWords({.remaining = absl::Milliseconds(8600),
                               .lease_remaining = absl::Seconds(110),
                               .session_remaining = absl::Milliseconds(8600)}),
-            "its lease has 1m50s left, its agent's session 8.6s; both may be "
-            "renewed");
+            "its lease has 1m50s left, its agent's session 8.6s, unless they "
+            "are renewed");
 }
 
 }  // namespace
