@@ -7,11 +7,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "io/api/state_place.h"
 #include "io/discovery/endpoints.h"
 #include "io/discovery/host_port.h"
 #include "io/discovery/seeds.h"
 #include "tools/agent/flag_names.h"
-#include "tools/agent/state_place.h"
 
 namespace cachalot::tools {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/agent/state_place.h"
+#include "io/api/state_place.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "io/local/path.h"
 
-namespace cachalot::tools {
+namespace cachalot {
 namespace {
 
 constexpr absl::string_view kPlain = "-_.@+";
@@ -60,4 +60,4 @@ std::string StatePlaces::DirectoryOf(absl::string_view cluster,
                       name.empty() ? absl::StrCat(port) : FileNameOf(name));
 }
 
-}  // namespace cachalot::tools
+}  // namespace cachalot

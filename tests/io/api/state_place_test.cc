@@ -1,4 +1,4 @@
-#include "tools/agent/state_place.h"
+#include "io/api/state_place.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 
 #include "gtest/gtest.h"
 
-namespace cachalot::tools {
+namespace cachalot {
 namespace {
 
 TEST(StatePlacesTest, RootHasItsPlaceWithTheSystem) {
@@ -62,4 +62,4 @@ TEST(StatePlacesTest, TheEnvironmentNamesAUsersPlace) {
 }
 
 }  // namespace
-}  // namespace cachalot::tools
+}  // namespace cachalot

@@ -1,5 +1,5 @@
-#ifndef TOOLS_AGENT_STATE_PLACE_H_
-#define TOOLS_AGENT_STATE_PLACE_H_
+#ifndef IO_API_STATE_PLACE_H_
+#define IO_API_STATE_PLACE_H_
 
 #include <sys/types.h>
 
@@ -8,7 +8,7 @@
 
 #include "absl/strings/string_view.h"
 
-namespace cachalot::tools {
+namespace cachalot {
 
 // Where an agent keeps what it remembers unless --state-dir says otherwise:
 //
@@ -35,6 +35,6 @@ struct StatePlaces {
 // they are not a dot in the first place; each other byte becomes %NN.
 std::string FileNameOf(absl::string_view text);
 
-}  // namespace cachalot::tools
+}  // namespace cachalot
 
-#endif  // TOOLS_AGENT_STATE_PLACE_H_
+#endif  // IO_API_STATE_PLACE_H_
