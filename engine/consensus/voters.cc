@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <tuple>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/functional/function_ref.h"
@@ -26,9 +27,18 @@ bool IsAmong(const std::vector<Voter>& voters, const VoterHealth& h) {
                         [&h](const Voter& v) { return v.id == h.voter.id; });
 }
 
+// How far a member's log can be relied on after a shutdown, from the least.
+enum class Storage : uint8_t { kMemory, kMayVanish, kLasting };
+
+Storage StorageOf(const Profile& profile) {
+  if (!profile.keeps_log) return Storage::kMemory;
+  return profile.may_vanish ? Storage::kMayVanish : Storage::kLasting;
+}
+
 // Whether the process outlives a deployment of the applications.
 bool IsLongLived(const Profile& profile) {
-  return profile.keeps_log || profile.is_agent || profile.is_founder;
+  return StorageOf(profile) == Storage::kLasting || profile.is_agent ||
+         profile.is_founder || profile.is_preferred;
 }
 
 // Which members may vote. A lesser kind of member is kept out if no voter is of
@@ -36,45 +46,50 @@ bool IsLongLived(const Profile& profile) {
 class Eligibility {
  public:
   Eligibility(const std::vector<Voter>& present,
-              const std::vector<VoterHealth>& health, int voters_max) {
-    const int enough = std::min(3, voters_max);
-    int durable = 0;
-    int lasting = 0;
+              const std::vector<VoterHealth>& health, int voters_max)
+      : present_(present) {
+    const auto enough = static_cast<size_t>(std::min(3, voters_max));
+    std::vector<Storage> lasting;  // of the healthy long-lived members
     bool has_founder = false;
     bool agent_votes = false;
     bool application_votes = false;
     for (const VoterHealth& h : health) {
       const Profile& profile = h.profile;
-      const bool lasts = IsLongLived(profile) || profile.is_preferred;
+      const bool lasts = IsLongLived(profile);
       if (IsAmong(present, h)) {
-        is_on_disks_ &= profile.keeps_log;
+        least_of_voters_ = std::min(least_of_voters_, StorageOf(profile));
         agent_votes |= profile.is_agent || profile.is_founder;
         application_votes |= !lasts;
       }
       if (profile.declines || (h.state != State::kPresent && !h.is_steady)) {
         continue;
       }
-      durable += profile.keeps_log ? 1 : 0;
-      lasting += lasts ? 1 : 0;
+      if (lasts) lasting.push_back(StorageOf(profile));
       has_founder |= profile.is_founder;
     }
-    has_enough_durable_ = durable >= enough;
-    has_enough_lasting_ = lasting >= enough;
+    has_enough_lasting_ = lasting.size() >= enough;
+    std::ranges::sort(lasting);
+    if (has_enough_lasting_) plentiful_ = lasting[lasting.size() - enough];
     bars_applications_ = has_founder || (agent_votes && !application_votes);
   }
 
   bool Allows(const VoterHealth& h) const {
     const Profile& profile = h.profile;
-    if (profile.declines) return false;
-    if (profile.keeps_log) return true;
-    if (has_enough_durable_ || (is_on_disks_ && !h.may_lack_log)) return false;
-    if (IsLongLived(profile) || profile.is_preferred) return true;
+    const Storage storage = StorageOf(profile);
+    if (profile.declines || storage < plentiful_) return false;
+    if (storage < least_of_voters_ && !h.may_lack_log) return false;
+    if (IsLongLived(profile)) return true;
+    // A replica with a log would take a new vote along when it is scaled away.
+    if (profile.keeps_log && !IsAmong(present_, h) && !h.may_lack_log)
+      return false;
     return !has_enough_lasting_ && !bars_applications_;
   }
 
  private:
-  bool is_on_disks_ = true;
-  bool has_enough_durable_ = false;
+  const std::vector<Voter>& present_;
+  Storage least_of_voters_ = Storage::kLasting;
+  // The best storage that enough candidates have to tolerate a failure.
+  Storage plentiful_ = Storage::kMemory;
   bool has_enough_lasting_ = false;
   bool bars_applications_ = false;
 };
@@ -196,7 +211,8 @@ std::vector<Voter> ChooseAmong(
 int RankOf(const Profile& profile) {
   if (profile.declines) return 0;
   const int kind = profile.is_agent || profile.is_founder ? 3 : 1;
-  return (profile.keeps_log ? 8 : 0) + (profile.is_preferred ? 4 : 0) + kind;
+  const int storage = 8 * std::to_underlying(StorageOf(profile));
+  return storage + (profile.is_preferred ? 4 : 0) + kind;
 }
 
 std::optional<std::vector<Voter>> ChooseVoters(

@@ -26,7 +26,7 @@ struct VoterHealth {
   Profile profile;
   // A learner that has kept up for long enough to displace a healthy voter.
   bool is_steady = false;
-  // A learner that may join voters on disks without one, because an
+  // A learner that may join voters with better storage than its own, because an
   // administrator is converting the cluster.
   bool may_lack_log = false;
 };

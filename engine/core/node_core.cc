@@ -81,7 +81,8 @@ Profile NodeCore::FindProfile(NodeId id) const {
   if (const Profile* const profile = roster.Find(id)) return *profile;
   return {.keeps_log = profile.keeps_log,
           .is_agent = profile.is_agent || profile.is_founder,
-          .features = profile.features};
+          .features = profile.features,
+          .may_vanish = profile.may_vanish};
 }
 
 std::string NodeCore::FindRelease(NodeId id) const {

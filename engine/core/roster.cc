@@ -25,7 +25,8 @@ Profile ProfileOf(const NodeOptions& options) {
           .is_in_leader_zone =
               !options.zone.empty() && options.zone == options.leader_zone,
           .zone = options.zone,
-          .release = OwnRelease()};
+          .release = OwnRelease(),
+          .may_vanish = options.keeps_log && options.may_vanish};
 }
 
 void Roster::Hear(const Envelope& envelope, bool on_stream,
@@ -39,7 +40,9 @@ void Roster::Hear(const Envelope& envelope, bool on_stream,
   if (!on_stream) {
     profile.zone = std::move(known.zone);
     profile.has_disk_problem = known.has_disk_problem;
+    profile.may_vanish = known.may_vanish && !profile.keeps_log;
   }
+  profile.keeps_log |= profile.may_vanish;
   if (profile.release == 0 && profile.features == known.features)
     profile.release = known.release;
   known = std::move(profile);

@@ -106,7 +106,9 @@ void Sender::Send(NodeCore& core, const Witness& witness, Actions& actions,
       core.voter_clocks.TakeDueReport(core.now.fast, outgoing.to)) {
     envelope.wall_clock = core.WallClock(core.now.fast);
   }
+  envelope.profile.keeps_log &= !envelope.profile.may_vanish;
   if (outgoing.channel == Outgoing::Channel::kDatagram) {
+    envelope.profile.may_vanish = false;
     envelope.profile.zone.clear();
     envelope.profile.has_disk_problem = false;
   } else {

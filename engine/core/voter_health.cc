@@ -74,7 +74,9 @@ bool HasDiskProblem(const NodeCore& core, NodeId voter) {
 // Members of one kind are eligible for a vote under the same conditions. A zone
 // needs its copies of the log, whoever of that kind ranks higher elsewhere.
 int KindOf(Profile profile) {
-  profile.is_agent |= profile.is_preferred || profile.keeps_log;
+  profile.is_agent |=
+      profile.is_preferred || (profile.keeps_log && !profile.may_vanish);
+  profile.keeps_log &= profile.is_agent || profile.is_founder;
   profile.is_preferred = false;
   return RankOf(profile);
 }
@@ -199,8 +201,9 @@ std::vector<VoterHealth> JudgeVoters(const NodeCore& core, NodeId kicked) {
                                         ? save_patience
                                         : absl::ZeroDuration();
   const auto patience = [&](NodeId id) {
+    const Profile profile = core.FindProfile(id);
     return std::max({4 * core.consensus.AnswerPatience(id), slow_saves,
-                     core.FindProfile(id).keeps_log
+                     profile.keeps_log && !profile.may_vanish
                          ? options.replace_disk_voter_after
                          : options.replace_voter_after});
   };

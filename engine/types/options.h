@@ -132,9 +132,9 @@ struct ConsensusOptions {
   // `election_timeout`.
   // Range: [0, 24h]. Flag: --replace-voter-after.
   absl::Duration replace_voter_after = absl::Seconds(5);
-  // The same for a voter with a data directory, which usually returns when its
-  // machine has restarted.
-  // Range: [0, 24h]. Flag: --replace-disk-voter-after.
+  // The same for a voter that was given a data directory, and so usually
+  // returns when its machine has restarted. Range: [0, 24h]. Flag:
+  // --replace-disk-voter-after.
   absl::Duration replace_disk_voter_after = absl::Minutes(1);
   // How long a learner must have kept up with the log before it becomes a
   // voter. To displace a healthy voter of a lower rank, it needs three times as
@@ -309,6 +309,10 @@ struct NodeOptions {
   // A blank directory may be a missing volume, so this founder takes part in no
   // first bootstrap before InitOrdered. Needs `keeps_log`.
   bool await_init = false;
+  // With `keeps_log`: no deploy guarantees that the directory returns after a
+  // shutdown. It is a default directory, or that of an embedded replica which
+  // may be scaled away (engine/membership/README.md, R12).
+  bool may_vanish = false;
 };
 
 // Stands for the name of a cluster in each message. 0 for kDefaultCluster, so

@@ -211,6 +211,7 @@ Envelope FromTable(Reader& reader, const wire::Envelope& envelope) {
       .failing = voters(envelope.failing(), "failing"),
       .disk_problems = voters(envelope.disk_problems(), "disk_problems")};
   result.profile.has_disk_problem = envelope.has_disk_problem();
+  result.profile.may_vanish = envelope.may_vanish();
   result.profile.release = envelope.release();
   result.token_clock = reader.TokenFloor(envelope.token_clock());
   result.wall_clock =
@@ -271,7 +272,8 @@ std::string Encode(const Envelope& envelope) {
       codec::UnlessNone(envelope.to_promised, ToStruct(envelope.to_promised)),
       FlagsOf(envelope.profile), envelope.profile.features, envelope.needs,
       failing, zone, envelope.profile.release, envelope.token_clock.number(),
-      envelope.profile.has_disk_problem, disk_problems, envelope.wall_clock);
+      envelope.profile.has_disk_problem, disk_problems, envelope.wall_clock,
+      envelope.profile.may_vanish);
   return WithChecksum(writer.Finish(root, wire::EnvelopeIdentifier()));
 }
 

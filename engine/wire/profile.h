@@ -29,6 +29,9 @@ struct Profile {
   // IsRoutine().
   uint32_t release = 0;
   bool has_disk_problem = false;  // DiskChecked; only on streams
+  // NodeOptions::may_vanish; only on streams. In a message, `keeps_log` is then
+  // false, so that whoever has not heard this field relies on no log.
+  bool may_vanish = false;
 
   friend bool operator==(const Profile&, const Profile&) = default;
 };

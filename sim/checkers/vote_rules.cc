@@ -10,7 +10,8 @@ void VoteRules::ObserveNode(NodeId id, const NodeOptions& options) {
       .address = options.address,
       .keeps_log = options.keeps_log,
       .is_agent = options.is_agent,
-      .is_application = !options.is_agent && !options.keeps_log &&
+      .is_application = !options.is_agent &&
+                        (!options.keeps_log || options.may_vanish) &&
                         options.vote != VotePolicy::kPrefer &&
                         !std::ranges::contains(options.founders, options.name),
       .declines = options.vote == VotePolicy::kNever};

@@ -52,8 +52,8 @@ Census TakeCensus(const World& world, const Configuration& configuration) {
     const bool reads_log = (configuration.features & ~options.features) == 0;
     if (options.vote != VotePolicy::kNever && reads_log)
       ++census.members[options.zone];
-    const bool is_long_lived =
-        options.keeps_log || options.is_agent || !options.founders.empty();
+    const bool is_long_lived = (options.keeps_log && !options.may_vanish) ||
+                               options.is_agent || !options.founders.empty();
     if (is_long_lived && reads_log) ++census.best[options.zone];
     census.has_old |= world.IsOld(host);
     if (!configuration.Contains(node->id())) continue;

@@ -75,7 +75,7 @@ void DrawHosts(Plan& plan, ChoiceSource* choices) {
   common.keeps_disk = keeps_disks;
   common.node.keeps_log = keeps_disks;
   common.node.await_init =
-      keeps_disks && Chance(choices, "plan-init").Happens(Rate::Percent(25));
+      keeps_disks && Chance(choices, "plan-init").Happens(Rate::Percent(80));
   common.writes_bytes =
       keeps_disks && Chance(choices, "plan-bytes").Happens(Rate::Percent(30));
   if (common.writes_bytes &&
@@ -161,7 +161,10 @@ void DrawWorkers(Plan& plan, ChoiceSource* choices) {
   HostOptions worker = plan.hosts.back();
   for (HostOptions& host : plan.hosts) host.node.is_agent = true;
   worker.is_worker = true;
-  worker.keeps_disk = worker.node.keeps_log = worker.writes_bytes = false;
+  worker.keeps_disk = worker.node.keeps_log = worker.node.may_vanish =
+      worker.keeps_disk &&
+      Chance(choices, "plan-worker-disks").Happens(Rate::Percent(50));
+  worker.writes_bytes = false;
   worker.node.await_init = false;
   worker.rot = Rate::Never();
   worker.node.name.clear();
@@ -210,6 +213,16 @@ void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
   }
   // Once the feature is enabled, an old member cannot take the last vote.
   plan.liveness.ends_by_leaving = false;
+}
+
+// Agents that were given no directory option.
+void DrawDefaultDirectories(Plan& plan, ChoiceSource* choices) {
+  if (!plan.hosts[0].keeps_disk ||
+      !Chance(choices, "plan-default-directories").Happens(Rate::Percent(60)))
+    return;
+  for (HostOptions& host : plan.hosts) {
+    if (!host.is_worker) host.node.is_agent = host.node.may_vanish = true;
+  }
 }
 
 // As in a cluster of more than 21 members.

@@ -13,6 +13,7 @@ void DrawHosts(Plan& plan, ChoiceSource* choices);
 void DrawFounding(Plan& plan, ChoiceSource* choices);
 void DrawWorkers(Plan& plan, ChoiceSource* choices);
 void DrawUpgrade(Plan& plan, ChoiceSource* choices);
+void DrawDefaultDirectories(Plan& plan, ChoiceSource* choices);
 void DrawMembersWithoutLog(Plan& plan, ChoiceSource* choices);
 void DrawShortDepartures(Plan& plan, ChoiceSource* choices);
 void DrawZones(Plan& plan, ChoiceSource* choices);

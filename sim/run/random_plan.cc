@@ -52,6 +52,7 @@ Plan DrawRandomPlan(ChoiceSource* choices) {
   DrawSplit(plan, choices);
   DrawAgents(plan, choices);
   DrawSuccessors(plan, choices);
+  DrawDefaultDirectories(plan, choices);
   DrawMembersWithoutLog(plan, choices);
   DrawShortDepartures(plan, choices);
   DrawZones(plan, choices);

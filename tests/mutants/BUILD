@@ -108,6 +108,7 @@ mutants(
                 "application_votes_beside_agents",
                 "diskless_member_votes_among_disks",
                 "preference_is_ignored",
+                "replica_with_a_log_votes",
             ],
             "//engine/core:node_core.cc": ["moved_voter_sought_where_it_was"],
             "//engine/core:replica.cc": [

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/consensus/voters.h"
@@ -13,10 +14,11 @@ namespace cachalot {
 namespace {
 
 // Each word is a member, numbered from 1: an embedded application (e), a
-// preferred one (p), an agent (a), a founder (f) or a member with a disk (d);
-// and whether it is a voter (v), a crashed (c) or leaving (x) one, a steady
-// learner (l) or a new one (n). A "-" marks one that declines. Returns the
-// numbers of the next voters, or "stay".
+// preferred one (p), an agent (a), a founder (f) or a member with a disk (d),
+// an agent with its default directory (s), or a replica with a disk (r); and
+// whether it is a voter (v), a crashed (c) or leaving (x) one, a steady learner
+// (l) or a new one (n). A "-" marks one that declines. Returns the numbers of
+// the next voters, or "stay".
 std::string NextVoters(const std::string& members, int voters_max = 5) {
   using State = VoterHealth::State;
   std::vector<Voter> present;
@@ -25,11 +27,12 @@ std::string NextVoters(const std::string& members, int voters_max = 5) {
     VoterHealth& member = health.emplace_back();
     member.voter = VoterOf(health.size());
     member.profile = {.is_announced = true,
-                      .keeps_log = word[0] == 'd',
-                      .is_agent = word[0] == 'a',
+                      .keeps_log = absl::StrContains("dsr", word[0]),
+                      .is_agent = absl::StrContains("as", word[0]),
                       .is_founder = word[0] == 'f',
                       .is_preferred = word[0] == 'p',
-                      .declines = word.back() == '-'};
+                      .declines = word.back() == '-',
+                      .may_vanish = absl::StrContains("sr", word[0])};
     member.is_steady = word[1] == 'l';
     if (word[1] == 'l' || word[1] == 'n') member.state = State::kReady;
     if (word[1] == 'c') member.state = State::kCrashed;
@@ -57,6 +60,28 @@ TEST(EligibilityTest, ThreeMembersOfABetterKindTakeAllVotes) {
   EXPECT_EQ(NextVoters("dv dv dv av av"), "123");
   EXPECT_EQ(NextVoters("av av av ev ev"), "123");
   EXPECT_EQ(NextVoters("pv pv pv ev ev"), "123");
+}
+
+TEST(EligibilityTest, AReplicaWithADiskGetsNoNewVote) {
+  EXPECT_EQ(NextVoters("dv dv dv rl rl"), "stay");
+  EXPECT_EQ(NextVoters("dv rl rl"), "stay");
+  EXPECT_EQ(NextVoters("rv rl rl"), "stay");
+  EXPECT_EQ(NextVoters("av rl rl rl"), "stay");
+  EXPECT_EQ(NextVoters("dx rl"), "2");
+}
+
+TEST(EligibilityTest, ReplicasKeepTheirVotesUntilThereAreBetterVoters) {
+  EXPECT_EQ(NextVoters("rv rv rv rl"), "stay");
+  EXPECT_EQ(NextVoters("dv dv dv rv rv"), "123");
+}
+
+TEST(EligibilityTest, ADefaultDirectoryRanksBetweenMemoryAndAChosenOne) {
+  EXPECT_EQ(NextVoters("sv sl sl"), "123");
+  EXPECT_EQ(NextVoters("dv sl sl"), "stay");
+  EXPECT_EQ(NextVoters("dv dv dv sl sl"), "stay");
+  EXPECT_EQ(NextVoters("sv al al"), "stay");
+  EXPECT_EQ(NextVoters("sv sv sv dl dl dl"), "456");
+  EXPECT_EQ(NextVoters("dv dv sv"), "stay");
 }
 
 TEST(EligibilityTest, NewOrDecliningMembersDoNotCountTowardsTheThree) {

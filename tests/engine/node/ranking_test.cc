@@ -25,6 +25,12 @@ void Agent(NodeOptions& options) { options.is_agent = true; }
 void Durable(NodeOptions& options) {
   options.is_agent = options.keeps_log = true;
 }
+void WithDefaultDirectory(NodeOptions& options) {
+  options.is_agent = options.keeps_log = options.may_vanish = true;
+}
+void DurableReplica(NodeOptions& options) {
+  options.keeps_log = options.may_vanish = true;
+}
 void Declining(NodeOptions& options) { options.vote = VotePolicy::kNever; }
 // UpgradeTest covers the waiting period.
 void WithFeature(NodeOptions& options) {
@@ -190,6 +196,28 @@ TEST_F(RankingTest, ADurableClusterGivesNoVoteToAMemberWithoutADisk) {
   cluster_.Run(absl::Seconds(70));
   EXPECT_EQ(Voters(), (Numbers{1, 2, 3}));
   EXPECT_EQ(leader().FindSurvival().lacking_log_count(), 0);
+}
+
+TEST_F(RankingTest, MembersThatMayVanishCostNoQuorum) {
+  for (const Kind& kind : {Kind(DurableReplica), Kind(WithDefaultDirectory)}) {
+    cluster_ = TestCluster();
+    started_.clear();
+    Start({1, 2, 3}, Durable);
+    Start({4, 5}, kind);
+    EXPECT_EQ(SettledVoters(), (Numbers{1, 2, 3}));
+    for (const int node : {3, 4, 5}) cluster_.Kill(node);
+    cluster_.Run(absl::Seconds(2));
+    EXPECT_TRUE(Grants(1));
+  }
+}
+
+TEST_F(RankingTest, ASpareSoonReplacesAnAgentWithADefaultDirectory) {
+  Start({1, 2, 3}, WithDefaultDirectory);
+  ASSERT_EQ(SettledVoters(), (Numbers{1, 2, 3}));
+  EXPECT_EQ(leader().FindSurvival().lacking_log_count(), 0);
+  cluster_.Kill(3);
+  Start({4}, WithDefaultDirectory);
+  EXPECT_EQ(SettledVoters(), (Numbers{1, 2, 4}));
 }
 
 TEST_F(RankingTest, AClusterIsConvertedOneAgentAtATime) {

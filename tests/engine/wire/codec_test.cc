@@ -128,6 +128,7 @@ TEST(CodecTest, FactsTakeNoMoreThanTheySay) {
       envelope.disk_problems.clear();
       envelope.wall_clock = 0;
       envelope.profile.has_disk_problem = false;
+      envelope.profile.may_vanish = false;
       envelope.profile.zone.clear();
       if (auto* const ping = std::get_if<Ping>(&envelope.message)) {
         ping->leader_trip = ping->quorum_trip = absl::ZeroDuration();

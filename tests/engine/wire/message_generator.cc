@@ -33,6 +33,7 @@ Profile MessageGenerator::DrawProfile() {
   Profile profile = ToProfile(flags, DrawFeatures());
   profile.zone = DrawBytes(0, limits::kZoneBytesMax);
   profile.has_disk_problem = DrawBool();
+  profile.may_vanish = DrawBool();
   profile.release = static_cast<uint32_t>(DrawBits());
   return profile;
 }
