@@ -60,11 +60,13 @@ void ClientGate::Seal(AgentCore& core, ClientConnection& client,
 Claimant ClientGate::Identify(const ClientConnection& client,
                               const ClientRequest& request) const {
   const ClientIdentity& identity = client.identity;
+  const bool is_neighbor = access_.trusts_local_users && !identity.is_remote();
   return {.client = identity,
           .secret = request.secret,
           .holder = request.holder,
-          .is_trusted = identity.is_embedder ||
-                        (access_.trusts_local_users && !identity.is_remote())};
+          .is_trusted =
+              identity.is_embedder || (is_neighbor && client.is_unrestricted),
+          .may_borrow_secret = is_neighbor};
 }
 
 // --- What it may ask for -----------------------------------------------------

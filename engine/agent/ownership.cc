@@ -13,7 +13,9 @@ bool MayUse(const Claimant& claimant, const Custody& custody) {
       terms.holder != 0 && terms.holder == claimant.holder) {
     return true;
   }
-  if (claimant.is_trusted) return !terms.client.is_remote();
+  const bool borrows = claimant.may_borrow_secret && terms.secret != 0 &&
+                       terms.secret == claimant.secret;
+  if (claimant.is_trusted || borrows) return !terms.client.is_remote();
   return terms.client.principal == claimant.client.principal;
 }
 

@@ -18,8 +18,12 @@ struct Claimant {
   ClientIdentity client;
   uint64_t secret = 0;
   uint64_t holder = 0;  // zero unless the request is portable
-  // There are no access rules, so local users may use each other's locks.
+  // A local administrator under the default rules, who may use the locks of
+  // other local users.
   bool is_trusted = false;
+  // Under the default rules, the secret of a local lock works for each local
+  // user, because a job may run as another user than its supervisor.
+  bool may_borrow_secret = false;
 };
 
 // Whether it may renew the grant, check it and write its value.

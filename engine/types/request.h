@@ -320,8 +320,8 @@ struct LockInfo {
   // Of GetRequest: a key for which the holder waits while it keeps this one.
   std::string waits_for;
   // The user, host and process that acquired the lock, or the certificate, and
-  // how long ago it was granted. For display only. Empty and zero in refusals,
-  // and for locks that were granted without kFeatureFairClaims.
+  // how long ago it was granted. Empty and zero in refusals, and for locks that
+  // were granted without kFeatureFairClaims.
   std::string client;
   absl::Duration held_for;
   // The ttl with which a portable grant was acquired; zero for other grants. A

@@ -17,6 +17,7 @@ room(
         ":local_fbs",
         "//engine/agent",
         "//engine/base",
+        "//engine/jobs",
         "//engine/storage",
         "//engine/types",
         "//engine/wire",

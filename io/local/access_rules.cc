@@ -2,6 +2,7 @@
 
 #include <openssl/evp.h>
 #include <openssl/sha.h>
+#include <unistd.h>
 
 #include <array>
 #include <utility>
@@ -86,7 +87,13 @@ std::string ToString(const KeyPattern& pattern) {
 }
 
 AccessRules AccessRules::Default() {
-  return Parse("user:* acquire,force,administer *\ncert:* acquire *").value();
+  return Parse(absl::StrCat("user:0 acquire,force,administer *\n"
+                            "user:",
+                            geteuid(),
+                            " acquire,force,administer *\n"
+                            "user:* acquire *\n"
+                            "cert:* acquire *"))
+      .value();
 }
 
 absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(

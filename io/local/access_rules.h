@@ -43,7 +43,7 @@ std::string ToString(const KeyPattern& pattern);
 // rule allows is denied. Thread-safe.
 class AccessRules {
  public:
-  // Users of this machine may do everything, others may take and read locks.
+  // Root and this process's user may do everything; others take and read locks.
   static AccessRules Default();
   // LookUpAccount(), which may wait for a directory server, or a cache of it.
   using FindAccount =

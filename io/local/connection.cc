@@ -18,6 +18,7 @@
 #include "engine/base/overloaded.h"
 #include "engine/types/limits.h"
 #include "engine/types/request.h"
+#include "io/local/job_guard.h"
 #include "io/service/administration.h"
 
 namespace cachalot {
@@ -225,6 +226,13 @@ void LocalServer::Connection::Admit(LocalRequest&& request) {
                          id_, ToClientRequest(std::move(request))};
                    }));
   auto& received = std::get<RequestReceived>(event);
+  if (std::optional<Answer> refusal = GuardJobs(received.request)) {
+    const bool is_denied = refusal->outcome == Outcome::kInvalid;
+    if (is_denied) server_->NoteDenial({id_, refusal->text});
+    return Reply(AgentReply{.id = received.request.id,
+                            .answer = *std::move(refusal),
+                            .is_denied = is_denied});
+  }
   received.is_concurrent =
       translator_ == nullptr || translator_->is_concurrent();
   // It takes a system call, and matters only for this request.
@@ -232,6 +240,22 @@ void LocalServer::Connection::Admit(LocalRequest&& request) {
                          ((is_remote() && secure_->has_peer_ended()) ||
                           HasHungUp(socket_.get(), is_remote()));
   server_->driver_.Step(std::move(event));
+}
+
+std::optional<Answer> LocalServer::Connection::GuardJobs(
+    const ClientRequest& request) {
+  const auto* const acquire = request.as<AcquireLock>();
+  if (acquire == nullptr || server_->options_.rules != nullptr ||
+      !AsksForJob(acquire->lock) ||
+      server_->rules().Check(caller(), {Right::kAdminister, {"", true}}).ok()) {
+    return std::nullopt;
+  }
+  return RefuseForeignJob(
+      caller().description.view(), acquire->lock, [this](std::string key) {
+        return service()->is_ready() ? service()->driver().ReadLocally(
+                                           GetRequest{.key = std::move(key)})
+                                     : Answer{.outcome = Outcome::kUnavailable};
+      });
 }
 
 void LocalServer::Connection::Refuse(uint64_t id, Outcome outcome,

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -103,6 +104,8 @@ class LocalServer::Connection
   // Takes a request from a codec and counts it. Refuses it if the connection
   // has too many, or if the codec has found it invalid.
   void Admit(LocalRequest&& request);
+  // The refusal of a request for the scheduled job of another client.
+  std::optional<Answer> GuardJobs(const ClientRequest& request);
   void Administer(ClientRequest&& request);
   void Refuse(uint64_t id, Outcome outcome, std::string text);
   void Reply(LocalReply&& reply);

@@ -46,14 +46,6 @@ bool LookUp(Find find, Read read) {
   }
 }
 
-// Empty if the user has none.
-std::string HomeOf(uid_t user) {
-  std::string home;
-  LookUp<passwd>([user](auto... rest) { return getpwuid_r(user, rest...); },
-                 [&](const passwd& entry) { home = entry.pw_dir; });
-  return !home.empty() && home[0] == '/' ? home : "";
-}
-
 absl::Status UnsafeFolder(const std::string& folder, absl::string_view why) {
   return absl::PermissionDeniedError(absl::StrCat(
       "the directory ", folder, " is not safe for a socket: ", why));
@@ -122,9 +114,16 @@ absl::StatusOr<std::string> MakeFolder(const std::string& folder, mode_t mode) {
 
 }  // namespace
 
+std::string FindHome(uid_t user) {
+  std::string home;
+  LookUp<passwd>([user](auto... rest) { return getpwuid_r(user, rest...); },
+                 [&](const passwd& entry) { home = entry.pw_dir; });
+  return !home.empty() && home[0] == '/' ? home : "";
+}
+
 LocalSocketPlaces LocalSocketPlaces::OfThisUser() {
   const uid_t user = geteuid();
-  return {.user = user, .home = user == 0 ? "" : HomeOf(user)};
+  return {.user = user, .home = user == 0 ? "" : FindHome(user)};
 }
 
 std::vector<std::string> LocalSocketPlaces::Candidates(uint16_t port) const {

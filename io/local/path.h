@@ -65,6 +65,9 @@ absl::Status CheckSocketFolder(const std::string& path,
 // Errors: InvalidArgument (empty, or too long for the kernel).
 absl::StatusOr<SocketAddress> ToUnixAddress(absl::string_view path);
 
+// From the system's user table. Empty if the user has none.
+std::string FindHome(uid_t user);
+
 // The numbers of a user or a group that is given by name or by number.
 // Errors: InvalidArgument (there is none).
 absl::StatusOr<uid_t> FindUser(const std::string& name);

@@ -42,7 +42,7 @@ struct LocalServerOptions {
   // Members of this group may connect too; the socket's mode is 0660 then, and
   // 0600 without it.
   std::optional<gid_t> group;
-  // Null: AccessRules::Default(), and users of this machine trust each other.
+  // Null: AccessRules::Default(), and those of job_guard.h.
   std::shared_ptr<const AccessRules> rules;
   // Where clients from other machines connect, with `security`; none: nowhere.
   Address remote;
