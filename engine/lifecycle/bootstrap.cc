@@ -282,8 +282,12 @@ void Bootstrap::Forget(NodeId member) {
 }
 
 void Bootstrap::Initialize(NodeCore& core, const Metadata& metadata) {
-  if (FindAwaitedOrder(core, metadata).kind != AwaitedOrder::Kind::kInit)
-    return;
+  // A founder that awaits no order still passes it on to those that do.
+  const AwaitedOrder::Kind awaited = FindAwaitedOrder(core, metadata).kind;
+  const bool passes_on = awaited == AwaitedOrder::Kind::kNone &&
+                         !core.options.await_init && core.options.keeps_log &&
+                         birth_.takes_part() && !FoundsAlone(core);
+  if (awaited != AwaitedOrder::Kind::kInit && !passes_on) return;
   core.Note([] { return "told that this is the first start -> bootstrap"; });
   mandate_.Initialize();
   next_founder_ask_ = core.now.slow;

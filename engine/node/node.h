@@ -168,6 +168,8 @@ class Node {
   }
   // The order without which this node does not go on, if there is one.
   AwaitedOrder FindAwaitedOrder() const;
+  // The bootstrap in which this node takes part, if it has no cluster.
+  const Birth& birth() const { return bootstrap_.birth(); }
   // What RecoveryOrdered would do.
   Recovery FindRecovery() const {
     return recovery_.FindRecovery(core_, metadata_, monitor_, bootstrap_);

@@ -1,6 +1,7 @@
 #include "io/driver/first_start.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -25,8 +26,18 @@ bool MayBootstrap(const Node& node) {
   return std::ranges::contains(options.founders, options.name);
 }
 
+Answer AnswerBootstrapping() {
+  return {.outcome = Outcome::kUnavailable,
+          .text =
+              "the founders have not finished the bootstrap yet; `cachalot "
+              "status` at each of them says what it waits for"};
+}
+
 Answer DescribeExistingCluster(const Node& node) {
   const bool has_leader = !node.leader().IsNone();
+  // A bootstrap that has committed nothing may still be abandoned (B4).
+  if (!has_leader && node.memory().cluster != node.identity().cluster)
+    return AnswerBootstrapping();
   const bool is_closed = node.now().fast < node.client().quarantine_end();
   const bool is_settled =
       has_leader ? node.client().has_session() || is_closed
@@ -52,10 +63,21 @@ std::string DescribeMissingFounders(const Node& node) {
   // `cachalot recover` it bootstraps alone and announces none.
   const PushPull self = node.membership().IntroduceSelf();
   std::vector<std::string> missing = self.founders;
+  std::set<std::string> unmet;
   for (const MemberInfo& member : node.Members()) {
-    if (member.state == MemberState::kAlive) std::erase(missing, member.name);
+    if (member.state != MemberState::kAlive) continue;
+    std::erase(missing, member.name);
+    if (node.birth().MissesFounder(member.id, member.name))
+      unmet.insert(member.name);
   }
-  if (missing.empty()) return "";
+  if (missing.empty() && unmet.empty()) return "";
+  if (missing.empty()) {
+    return absl::StrCat(
+        "no cluster is bootstrapped until all founders have --founders ",
+        Escape(absl::StrJoin(self.founders, ",")),
+        "; running, but not known to have that list: ",
+        Escape(absl::StrJoin(unmet, ", ")));
+  }
   // The members of another cluster are not among this node's members.
   return absl::StrCat(
       "no cluster is bootstrapped until all founders have met; ",
@@ -97,10 +119,7 @@ Answer AnswerInit(const Node& node) {
   }
   if (std::string missing = DescribeMissingFounders(node); !missing.empty())
     return {.outcome = Outcome::kUnavailable, .text = std::move(missing)};
-  Answer answer = {.outcome = Outcome::kOk,
-                   .text = "the cluster is being bootstrapped"};
-  answer.more = true;
-  return answer;
+  return AnswerBootstrapping();
 }
 
 }  // namespace cachalot

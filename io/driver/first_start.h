@@ -12,8 +12,8 @@ namespace cachalot {
 // names. Empty if there are none, or if it has or remembers a cluster.
 std::string DescribeMissingFounders(const Node& node);
 
-// The answer of EngineDriver::Init(), for a node that gets the order if it
-// awaits one.
+// The answer of EngineDriver::Init(), before the node gets the order. It is kOk
+// only if the cluster exists, and kUnavailable while the order may yet succeed.
 Answer AnswerInit(const Node& node);
 
 }  // namespace cachalot

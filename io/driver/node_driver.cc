@@ -392,8 +392,7 @@ Answer NodeDriver::Dissolve(absl::string_view into, bool is_confirmed) {
 
 Answer NodeDriver::Init() {
   Answer answer = AnswerInit(node());
-  if (node().FindAwaitedOrder().kind == AwaitedOrder::Kind::kInit)
-    Learn(InitOrdered{});
+  if (answer.outcome == Outcome::kUnavailable) Learn(InitOrdered{});
   return answer;
 }
 

@@ -64,9 +64,10 @@ std::string DescribeWait(const AwaitedOrder& order) {
     case AwaitedOrder::Kind::kNone:
       break;
     case AwaitedOrder::Kind::kInit:
-      return "this founder's data directory is blank, and it has --await-init. "
-             "If the cluster has run before, mount its volume and restart it; "
-             "if this is the cluster's first start, run `cachalot init`";
+      return "this founder's data directory is blank. If the cluster has run "
+             "before, mount its volume and restart it; if this is the "
+             "cluster's first start, run `cachalot init`, or call the "
+             "library's Init()";
     case AwaitedOrder::Kind::kRecovery:
       return DescribeRecovery(order);
     case AwaitedOrder::Kind::kSource:

@@ -490,9 +490,10 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
 
   AddClientCommand(
       app, line.client, "init",
-      "Allow the first bootstrap of founders with --await-init\n\nRun it once, "
-      "at any founder. It waits for the cluster for up to --timeout, and does "
-      "nothing if the cluster exists. Do not run it at every boot: founders "
+      "Create a new cluster from blank data directories\n\nRun it once, "
+      "at any founder. It waits for the agent and the cluster for up to "
+      "--timeout, and does nothing if the cluster exists. Do not run it at "
+      "every boot: founders "
       "whose volumes are missing would then bootstrap an empty cluster.",
       "cachalot init\n"
       "  cachalot init --timeout 5m")

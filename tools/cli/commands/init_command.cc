@@ -1,6 +1,7 @@
 #include "tools/cli/commands/init_command.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -23,9 +24,20 @@ constexpr absl::Duration kRefusalGrace = absl::Seconds(5);
 // Founders that start together are missing for a moment.
 constexpr absl::Duration kQuietInitWait = absl::Seconds(2);
 
+// A service manager returns before the agent listens.
+absl::StatusOr<std::unique_ptr<LocalClient>> AwaitStartingAgent(
+    const ClientOptions& options, const WaitDeadline& end) {
+  auto client = ConnectToAgent(options, end);
+  while (absl::IsUnavailable(client.status()) && end.left() > 2 * kInitPoll &&
+         Pause(kInitPoll)) {
+    client = ConnectToAgent(options, end);
+  }
+  return client;
+}
+
 // Repeats the order until its answer is final, or the time is up.
-Answer AwaitCluster(const ClientOptions& options, LocalClient& client) {
-  const WaitDeadline end = WaitDeadline::After(options.timeout);
+Answer AwaitCluster(const ClientOptions& options, LocalClient& client,
+                    const WaitDeadline& end) {
   const WaitDeadline grace = WaitDeadline::After(kRefusalGrace);
   const WaitDeadline quiet = WaitDeadline::After(kQuietInitWait);
   std::string told;
@@ -55,8 +67,8 @@ Answer AwaitCluster(const ClientOptions& options, LocalClient& client) {
 
 ExitCode Init(const ClientOptions& options) {
   const std::string doing = "cannot initialize the cluster";
-  const auto client =
-      ConnectToAgent(options, WaitDeadline::After(options.timeout));
+  const WaitDeadline end = WaitDeadline::After(options.timeout);
+  const auto client = AwaitStartingAgent(options, end);
   if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
   const absl::StatusOr<LocalReply> before =
       (*client)->Call(StatusRequest(), options.timeout);
@@ -64,7 +76,7 @@ ExitCode Init(const ClientOptions& options) {
   if (before->answer.outcome != Outcome::kOk)
     return Refuse(options, doing, before->answer);
   const AgentStatus status = before->status.value_or(AgentStatus());
-  const Answer answer = AwaitCluster(options, **client);
+  const Answer answer = AwaitCluster(options, **client, end);
   if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);
   const bool existed = !status.cluster.IsNone();
   if (options.json) {
