@@ -18,7 +18,7 @@ MonitorChild::MonitorChild(const MonitorArguments& arguments,
     : command_{"/proc/self/exe", "monitor",
                "--http",         arguments.http,
                "--agent",        std::filesystem::path(".") / socket} {
-  if (arguments.no_page) command_.push_back("--no-page");
+  if (arguments.has_page()) command_.push_back("--page");
 }
 
 absl::Status MonitorChild::Start() {

@@ -26,6 +26,7 @@ struct HttpAnswer {
   // one each second: one line, or nothing. Whatever strangers do, the feeds of
   // all streams are called at most 40 times a second.
   std::function<std::string()> feed;
+  bool shows_keys = false;  // in `body`; a feed always does
 };
 
 // One client of the monitor. It reads a request only when the kernel has taken

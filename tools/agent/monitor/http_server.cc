@@ -199,7 +199,8 @@ void HttpServer::CloseSilent() {
 HttpAnswer HttpServer::Answer(const HttpRequest& request,
                               HttpConnection& connection) {
   HttpAnswer answer = handler_(request.path);
-  if (answer.feed && address_.IsLoopback() && !NamesThisMachine(request)) {
+  if ((answer.feed || answer.shows_keys) && address_.IsLoopback() &&
+      !NamesThisMachine(request)) {
     return {.code = 403,
             .body = "the Host header must be localhost or an IP address\n"};
   }

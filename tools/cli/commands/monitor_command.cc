@@ -133,6 +133,7 @@ class StuckWatch {
     options_.timeout = std::min(options.timeout, AgentPatience());
   }
 
+  bool shows_keys() const { return shows_keys_; }
   const std::string& Metrics() {
     if (fresh_.has_passed()) {
       metrics_ = FormatStuckLocks(
@@ -173,6 +174,7 @@ HttpAnswer ShowMetrics(const absl::StatusOr<Findings>& found, JobWatch& jobs,
       found.ok() ? FormatMetrics(found->status, found->process) : "");
   if (!found.ok()) return answer;
   answer.body += stuck.Metrics();
+  answer.shows_keys = stuck.shows_keys();
   const absl::StatusOr<JobList>& list = jobs.Look();
   answer.body += FormatJobMetrics(list.ok() ? &list->jobs : nullptr,
                                   list.ok() && list->more);
@@ -314,11 +316,11 @@ ExitCode Monitor(const ClientOptions& options,
   CatchInterrupts(HangUp::kInterruptsAtTerminal);
   AgentWatch agent(options);
   JobWatch jobs(options, &agent);
-  StuckWatch stuck(options, /*shows_keys=*/!arguments.no_page);
+  StuckWatch stuck(options, /*shows_keys=*/arguments.has_page());
   Page page(options, &jobs);
   const absl::StatusOr<std::unique_ptr<HttpServer>> server =
       HttpServer::Create(arguments.http, [&](absl::string_view path) {
-        auto part = arguments.no_page ? std::nullopt : page.Show(path);
+        auto part = arguments.has_page() ? page.Show(path) : std::nullopt;
         return part.has_value() ? *std::move(part)
                                 : Show(agent, jobs, stuck, path);
       });

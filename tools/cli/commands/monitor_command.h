@@ -13,7 +13,10 @@ inline constexpr char kMonitorListens[] = "answers at port ";
 
 struct MonitorArguments {
   std::string http;  // HOST:PORT
-  bool no_page = false;
+  bool page = false;
+  bool no_page = false;  // overrides `page`
+
+  bool has_page() const { return page && !no_page; }
 };
 
 // Answers monitors and orchestrators over HTTP about the agent that `options`

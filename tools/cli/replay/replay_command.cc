@@ -1,5 +1,7 @@
 #include "tools/cli/replay/replay_command.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <fstream>
 #include <iostream>
@@ -293,7 +295,10 @@ absl::Status Replays::WritePage(const absl::Status& result) {
     absl::StrAppend(&recording.heading.plan, " ", sim::HostName(member.host),
                     " is ", member.name, ".");
   }
+  // The page shows keys and tokens, so it is as private as the record.
+  const mode_t usual_mask = umask(S_IRWXG | S_IRWXO);
   std::ofstream file(arguments_.html);
+  umask(usual_mask);
   sim::WritePage(recording, file);
   if (file.flush()) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat("cannot write ", arguments_.html));
