@@ -198,7 +198,10 @@ sh_binary(
 
 exports_files(
     ["compose.yaml"],
-    visibility = ["//tests/tools/install:__pkg__"],
+    visibility = [
+        "//tests/e2e:__pkg__",
+        "//tests/tools/install:__pkg__",
+    ],
 )
 
 exports_files(

@@ -15,8 +15,7 @@ x-agent: &agent
     - --bind=:7946
     - --join=lock1:7946,lock2:7946,lock3:7946
     - --founders=lock1,lock2,lock3
-    - --data-dir=/var/lib/cachalot/data
-    - --await-init  # after the first `up`, run: docker compose exec lock1 cachalot init
+    - --data-dir=/var/lib/cachalot/data  # after the first `up`, run: docker compose exec lock1 cachalot init
     - --socket=/var/lib/cachalot/agent.sock
     - --ca=/etc/cachalot/pki/ca.pem
     - --crl=/etc/cachalot/pki/crl.pem

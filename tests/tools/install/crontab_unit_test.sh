@@ -59,7 +59,7 @@ mount -t overlay overlay -o "lowerdir=$root,upperdir=upper,workdir=work" m || ex
 install "$program" m/usr/bin/cachalot
 install -m 644 "$units"/cachalot*.service m/lib/systemd/system/
 install -d m/etc/cachalot/cron.d
-install -m 644 "$units/cachalot.toml" m/etc/cachalot/
+sed /^await-init/d "$units/cachalot.toml" > m/etc/cachalot/cachalot.toml
 chroot m sh -c 'useradd -r -U cachalot; useradd -m ann'
 cat > x/work << 'END'
 #!/bin/sh

@@ -17,7 +17,7 @@ start() {
   install -d -o cachalot -g cachalot /run/cachalot /var/lib/cachalot
   setpriv --reuid cachalot --regid cachalot --clear-groups --no-new-privs \
     $(sed -n 's/^ExecStart=//p' /lib/systemd/system/cachalot.service) &
-  timeout 30 sh -c 'until cachalot members; do sleep 0.1; done'
+  cachalot init --timeout 30s
 }
 
 stop() {
@@ -71,7 +71,13 @@ upgrade() {
   start
   cachalot run job --wait 20s -- cachalot value job --set kept --stay
   echo 'name = "edited"' >>/etc/cachalot/cachalot.toml
+  # As the guide of 0.13.0 has installed it.
+  cachalot key generate --key-file /etc/cachalot/key
+  chgrp cachalot /etc/cachalot/key
+  chmod 640 /etc/cachalot/key
+  echo 'key-file = "/etc/cachalot/key"' >>/etc/cachalot/cachalot.toml
   apt-get install -y --no-install-recommends /tmp/new.deb < /dev/null
+  [[ "$(stat -c %U:%a /etc/cachalot/key)" == cachalot:600 ]]
   [[ "$(cachalot --version)" == *"$(dpkg-deb --field /tmp/new.deb Version)"* ]]
   check
   stop
@@ -104,7 +110,7 @@ tests/runner/needs.sh "every case" debian-toolchain || exit $(($? != 77))
 former="${1:+$(realpath -e "$1")}"
 package="$(realpath tools/install/debian/cachalot.deb)"
 contents="$(dpkg-deb --contents "${package}")"
-for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot{,-crontab}.service \
+for file in usr/share/cachalot/cachalot.toml lib/systemd/system/cachalot{,-crontab}.service \
     usr/{bin/cachalot,include/cachalot/coordinator.h,lib/libcachalot.so.0} \
     usr/share/{man/man1/cachalot.1.gz,bash-completion/completions/cachalot} \
     usr/share/{cachalot/alerts.yaml,doc/cachalot/{copyright,manual/kubernetes.md$}}; do
@@ -120,10 +126,9 @@ dpkg-deb --extract "${package}" "${TEST_TMPDIR}/files"
 [[ "$(dpkg-deb --field "${package}" Built-Using)" == *nlohmann-json3* ]]
 dpkg-deb --fsys-tarfile "${package}" | tar -xO --wildcards '*/cachalot.service' |
   grep '^RuntimeDirectoryPreserve=yes'
-# The bytes of the latest release. Every cluster has edited this file, so after any change,
-# even of a comment, dpkg asks which version to keep and unattended upgrades fail.
-[[ "$(dpkg-deb --fsys-tarfile "${package}" | tar -xO ./etc/cachalot/cachalot.toml | sha256sum)" == \
-  "72e9bfbcbda57ff66c5d6c98a80e5c7dc9ec239cbdf969616a679aa9e4d39618  -" ]]
+# Every cluster has edited its configuration. If that were a conffile, dpkg would ask which
+# version to keep after any change, even of a comment, and unattended upgrades would fail.
+[[ "${contents}" != *etc/cachalot/cachalot.toml* ]]
 
 tests/runner/needs.sh "installing the package" overlay-of-root || exit $(($? != 77))
 export former package
