@@ -508,15 +508,16 @@ absl::StatusOr<AgentStatus> AsyncCoordinator::GetStatus() {
                                    [this] { return service()->Status(); });
 }
 
-absl::Status AsyncCoordinator::Init() {
-  const absl::StatusOr<Answer> answer = ReadOnThread<Answer>(
+absl::StatusOr<Answer> AsyncCoordinator::OrderInit() {
+  absl::StatusOr<Answer> answer = ReadOnThread<Answer>(
       service(), [this] { return service()->driver().Init(); });
-  if (!answer.ok()) return answer.status();
-  // The order stands while founders are missing.
-  return answer->outcome == Outcome::kRefused
-             ? absl::FailedPreconditionError(answer->text)
-             : absl::OkStatus();
+  if (answer.ok() && answer->outcome == Outcome::kRefused)
+    return absl::FailedPreconditionError(answer->text);
+  return answer;
 }
+
+// The order stands while founders are missing.
+absl::Status AsyncCoordinator::Init() { return OrderInit().status(); }
 
 const Address& AsyncCoordinator::address() const {
   return service()->address();

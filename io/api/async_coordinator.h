@@ -258,8 +258,8 @@ class AsyncCoordinator {
   // (closed).
   absl::StatusOr<AgentStatus> GetStatus();
 
-  // Allows the first bootstrap of founders with CoordinatorOptions::await_init,
-  // as `cachalot init` does. One founder is enough. It does not wait for the
+  // Allows the first bootstrap of founders with blank data directories, as
+  // `cachalot init` does. One founder is enough. It does not wait for the
   // cluster, and does nothing if that exists. Call it on an operator's word,
   // and not at every start, or a missing volume again looks like a first start.
   // Errors: FailedPrecondition (no founder; an earlier cluster is known; a
@@ -298,6 +298,9 @@ class AsyncCoordinator {
   enum class Ending { kLeave, kShutdown };
   // The work of `waiter`, the thread that blocks until `done`, is not awaited.
   void End(Ending ending, std::thread::id waiter, StatusCallback done);
+
+  // Init(), with the state of the bootstrap.
+  absl::StatusOr<Answer> OrderInit();
 
   const CoordinatorParts& parts() const { return *parts_; }
   const std::shared_ptr<LockService>& service() const;

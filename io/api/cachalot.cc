@@ -140,7 +140,7 @@ static_assert(CACHALOT_DATA_LOSS ==
 static_assert(CACHALOT_LOST == static_cast<int>(cachalot::Belief::kLost));
 
 // A field in the place of trailing padding would not change `size`.
-static_assert(offsetof(cachalot_member_options, leader_zone) + sizeof(char*) ==
+static_assert(offsetof(cachalot_member_options, await_init) + sizeof(int32_t) ==
               sizeof(cachalot_member_options));
 static_assert(offsetof(cachalot_lock_options, padding) + sizeof(int32_t) ==
               sizeof(cachalot_lock_options));
@@ -225,6 +225,8 @@ CoordinatorOptions ToOptions(const cachalot_member_options& given) {
   options.zone = Text(given.zone);
   options.leader_zone = Text(given.leader_zone);
   options.bootstrap = given.bootstrap != 0;
+  options.insecure = given.insecure != 0;
+  if (given.await_init != 0) options.await_init = given.await_init > 0;
   if (given.session_ttl_ms != 0) {
     options.lease.session_ttl = absl::Milliseconds(given.session_ttl_ms);
   }
@@ -376,6 +378,11 @@ int32_t cachalot_member_read_log(cachalot_member* member, char* line,
 cachalot_status cachalot_member_connect(cachalot_member* member,
                                         int64_t timeout_ms) {
   return Return(member->coordinator->Connect(Timeout(timeout_ms)));
+}
+
+cachalot_status cachalot_member_init(cachalot_member* member,
+                                     int64_t timeout_ms) {
+  return Return(member->coordinator->Init(Timeout(timeout_ms)));
 }
 
 cachalot_status cachalot_member_verify(cachalot_member* member, const char* key,

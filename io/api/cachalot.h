@@ -10,6 +10,7 @@
  *   options.bind = "10.0.0.7:7946";
  *   options.seeds = seeds;
  *   options.seed_count = 1;
+ *   options.key_file = "/etc/service/key";
  *   cachalot_member* member = NULL;
  *   cachalot_lock* lock = NULL;
  *   if (cachalot_member_create(&options, &member) != CACHALOT_OK ||
@@ -120,6 +121,9 @@ typedef struct cachalot_member_options {
   /* --zone and --leader-zone of the agent. */
   const char* zone;
   const char* leader_zone;
+  int32_t insecure; /* not 0: no key is needed, and anyone can join */
+  /* Above 0: true. Below 0: false, for a throwaway cluster. */
+  int32_t await_init;
 } cachalot_member_options;
 
 /* Binds, and begins to look for the cluster. On success `*member` is to be
@@ -130,6 +134,12 @@ cachalot_status cachalot_member_create(const cachalot_member_options* options,
  * Not needed: taking a lock waits by itself. */
 cachalot_status cachalot_member_connect(cachalot_member* member,
                                         int64_t timeout_ms);
+/* Lets founders with blank data directories bootstrap, as `cachalot init` does,
+ * and succeeds when the cluster exists. After `timeout_ms` (below 0: never) it
+ * returns CACHALOT_DEADLINE_EXCEEDED, and the error names the founders that are
+ * missing. Call it on an operator's word, and not at every start. */
+cachalot_status cachalot_member_init(cachalot_member* member,
+                                     int64_t timeout_ms);
 /* Asks the leader whether `token` holds `key`; CACHALOT_FAILED_PRECONDITION if
  * it does not. The uses of one cached grant are not told apart. */
 cachalot_status cachalot_member_verify(cachalot_member* member, const char* key,

@@ -12,6 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/types/survival.h"
 #include "io/api/coordinator_parts.h"
+#include "io/os/escape.h"
+#include "io/os/wait_deadline.h"
 #include "io/service/blocking.h"
 #include "io/service/end_log.h"
 #include "io/service/exit_watch.h"
@@ -82,6 +84,18 @@ absl::Status AwaitEnd(const std::shared_ptr<LockService>& service,
   return is_over ? end.get() : absl::OkStatus();
 }
 
+// A default directory outlives the program that made it, and its user may not
+// know of it.
+std::string NameDefaultDirectory(const CoordinatorParts& parts,
+                                 const AgentStatus& status) {
+  if (parts.default_directory.empty() || status.memory.cluster.IsNone())
+    return "";
+  return absl::StrCat(
+      "; this member has resumed its cluster from its default directory. To "
+      "give up that cluster with its values, end this process and run `rm -r ",
+      Escape(parts.default_directory), "`");
+}
+
 }  // namespace
 
 Coordinator::Coordinator(std::unique_ptr<CoordinatorParts> parts)
@@ -123,10 +137,13 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
   if (!absl::IsDeadlineExceeded(ready)) return ready;
   const absl::StatusOr<AgentStatus> status = GetStatus();
   if (status.ok() && status->outage.kind == Outage::Kind::kMajorityLost) {
-    return absl::DeadlineExceededError(DescribeOutage(status->outage));
+    return absl::DeadlineExceededError(DescribeOutage(status->outage) +
+                                       NameDefaultDirectory(parts(), *status));
   }
-  if (status.ok() && IsBlockedByOrder(*status))
-    return absl::DeadlineExceededError(status->awaited_order.text);
+  if (status.ok() && IsBlockedByOrder(*status)) {
+    return absl::DeadlineExceededError(status->awaited_order.text +
+                                       NameDefaultDirectory(parts(), *status));
+  }
   if (status.ok() && status->quarantine > absl::ZeroDuration()) {
     return absl::DeadlineExceededError(absl::StrCat(
         "the cluster is in quarantine for ",
@@ -150,6 +167,26 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
       "no cluster with a leader was found in time; tried ",
       parts().seeds == nullptr ? "no seeds" : parts().seeds->Describe(),
       " and will keep trying"));
+}
+
+absl::Status Coordinator::Init(TimeSpan timeout) {
+  constexpr absl::Duration kInterval = absl::Milliseconds(100);
+  if (service()->is_forked()) return service()->ClosedError();
+  if (service()->IsOnThread()) {
+    return absl::FailedPreconditionError(
+        "Init() with a timeout must not be called from a callback, because it "
+        "would deadlock");
+  }
+  const CallerScope scope(service());
+  const WaitDeadline end = WaitDeadline::After(timeout);
+  while (true) {
+    const absl::StatusOr<Answer> answer = OrderInit();
+    if (!answer.ok() || answer->outcome == Outcome::kOk) return answer.status();
+    if (end.has_passed()) return absl::DeadlineExceededError(answer->text);
+    // The next answer reports whatever has ended this wait.
+    const absl::Duration pause = std::min(kInterval, end.left());
+    service()->gate().WaitUntilReady(pause, {}).IgnoreError();
+  }
 }
 
 LockResult Coordinator::Lock(TextView key, TimeSpan ttl, LockOptions options) {

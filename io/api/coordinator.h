@@ -26,7 +26,7 @@
 // Cachalot in a process: one member of a cluster, and the locks it takes.
 //
 //   CoordinatorOptions options;
-//   options.bind = "localhost:7947";
+//   options.bind = "localhost:7946";
 //   options.seeds = {"localhost:7946"};
 //   auto coordinator = Coordinator::Create(options).value();
 //   coordinator->Connect(absl::Seconds(10));
@@ -65,6 +65,12 @@ class Coordinator : public AsyncCoordinator {
   // trying), Cancelled (by `stop`), FailedPrecondition (in a callback; after
   // Leave(); closed).
   absl::Status Connect(TimeSpan timeout, std::stop_token stop = {});
+
+  // AsyncCoordinator::Init(), which succeeds only when the cluster exists.
+  // Errors: those of that call; DeadlineExceeded (names the founders that are
+  // missing or disagree; the order stands while this member runs).
+  absl::Status Init(TimeSpan timeout);
+  using AsyncCoordinator::Init;
 
   // Replaces `lock` by a grant of the same key under `options`, for example in
   // another mode. Nobody comes in between: it asks with `lock` among

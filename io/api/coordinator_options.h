@@ -70,19 +70,19 @@ struct CoordinatorOptions {
   std::string cluster = kDefaultCluster;
   // The names of the members that bootstrap the cluster together: at most 9,
   // the same in each founder. Without `founders` and `bootstrap`, a process
-  // whose only seed is itself bootstraps a cluster if nobody answers within
-  // `birth_delay`. Without a directory, that cluster grants nothing for
-  // `lease.session_ttl`, because an earlier cluster may still have holders.
+  // whose only seed is itself is the one founder. Of embedded members with a
+  // log, only founders vote, unless `vote` says otherwise.
   // Flag: --founders.
   std::vector<std::string> founders;
-  // Skips that quarantine, and is only for the very first start of a cluster.
-  // Without `founders`, this member bootstraps alone.
-  // Flag: --bootstrap.
+  // Declares the very first start of a cluster, so it needs no Init() and has
+  // no quarantine. Without `founders`, this member bootstraps alone. Flag:
+  // --bootstrap.
   bool bootstrap = false;
   // A file with the 1 to 8 shared keys of the cluster, one in each line, which
-  // `cachalot key` creates. It must not be world-readable. A member encrypts
-  // with the first key and accepts all of them. Empty: any process that reaches
-  // the port can join and take locks.
+  // `cachalot key` creates. Neither all users nor `local_socket_group` may be
+  // able to read it. A member encrypts with the first key and accepts all of
+  // them. A member without this and `certificates` starts only on loopback,
+  // where it uses a private key of its user (tools/docs/security.md).
   // Flag: --key-file.
   std::string key_file;
   // In place of `key_file`: the files of this member's certificate. The member
@@ -90,15 +90,17 @@ struct CoordinatorOptions {
   // `name`.
   // Flag: --cert.
   CertificateFiles certificates;
-  // A dedicated directory for the metadata of the cluster, created if it is
-  // missing. A member that remembers a cluster bootstraps no other. It looks
-  // for that cluster, also at the last known addresses of its members. Empty:
-  // nothing is stored.
+  // In place of `data_dir`: keeps the log in memory, so locks and values end
+  // with the quorum, and stores only the cluster's metadata in this dedicated
+  // directory. A member that remembers a cluster bootstraps no other. It looks
+  // for that cluster, also at the last known addresses of its members.
   // Flag: --state-dir.
   std::string state_dir;
-  // In place of `state_dir`: a dedicated directory that also stores the log,
-  // and so the locks. A lock is granted when a quorum has it on disk. After all
-  // members have stopped, the cluster resumes once a quorum runs again.
+  // A dedicated directory for the log, created if it is missing. A lock is
+  // granted when a quorum has it on disk. After all members have stopped, the
+  // cluster resumes once a quorum runs again. Empty: the member does not vote.
+  // A founder then has a default directory on loopback, and is refused
+  // elsewhere (tools/docs/storage.md).
   // Flag: --data-dir.
   std::string data_dir;
   // With `data_dir`: each grant waits for the disks. If false, the log survives
@@ -136,9 +138,8 @@ struct CoordinatorOptions {
   // Flag: --clients.
   std::string clients;
   // The access rules for local and remote clients (tools/docs/security.md).
-  // Empty: local clients may do everything, and remote clients may acquire and
-  // read locks.
-  // Flag: --access-file.
+  // Empty: root and this process's user may do everything, and other clients
+  // may acquire and read locks. Flag: --access-file.
   std::string access_file;
   // A dedicated directory that keeps the latest steps of this member for
   // `cachalot replay`. The member then has one more thread, and pauses now and
@@ -191,11 +192,11 @@ struct CoordinatorOptions {
   Observer* observer = nullptr;
 
   // kNever: this member never becomes a voter, and cannot be a founder.
-  // kPrefer: it ranks above other members with the same kind of storage.
+  // kPrefer: it asks for a vote, and ranks above other members with the same
+  // kind of storage. It must then call Leave() before it goes for good.
   // Flag: --vote.
   VotePolicy vote = VotePolicy::kAuto;
-  // Ranks this member like `cachalot agent`. Where such members vote, other
-  // embedded members without a data directory do not.
+  // Gives this member the rank and the default directory of `cachalot agent`.
   bool is_agent = false;
   // Prefer `founders`. 0: never bootstrap. 1: bootstrap alone if no seed
   // answers. 2 to 9: the seeds and this member are exactly that many, and
@@ -230,9 +231,16 @@ struct CoordinatorOptions {
   bool busy_poll = false;
   // A founder with a blank `data_dir` bootstraps no cluster before Init(), or
   // `cachalot init` at `local_socket`, because its volume may just be missing.
-  // Needs `data_dir`.
+  // Unset: true, except with `bootstrap` and for a single founder on loopback.
   // Flag: --await-init.
-  bool await_init = false;
+  std::optional<bool> await_init;
+  // Without `key_file` and `certificates`: any process that reaches the port
+  // can join and take locks, and no traffic is encrypted. Flag: --insecure.
+  bool insecure = false;
+  // Lets a member without a directory vote and bootstrap. It stores nothing, so
+  // after a restart it may bootstrap a second cluster.
+  // Flag: --state-dir=.
+  bool in_memory = false;
 };
 
 struct LockOptions {

@@ -14,6 +14,7 @@
 #include "absl/time/clock.h"
 #include "engine/locks/token_counter.h"
 #include "io/api/preparation.h"
+#include "io/api/user_key.h"
 #include "io/discovery/endpoints.h"
 #include "io/discovery/local_network.h"
 #include "io/discovery/resolver.h"
@@ -85,13 +86,12 @@ void LogAddresses(Logger* log, const Endpoints& endpoints) {
   }
 }
 
-void WarnIfOpenToAll(Logger* log, const Address& bind,
-                     const Credentials& credentials) {
-  if (credentials.members != nullptr || bind.IsLoopback()) return;
+void WarnIfOpenToAll(Logger* log, const Credentials& credentials) {
+  if (credentials.members != nullptr) return;
   LogTo(log, LogEvent::kInsecure, [] {
     return LogText{
-        "anyone who can reach this member's port can join the cluster and take "
-        "any lock: set key_file or certificates"};
+        "insecure (--insecure) is set, so anyone who can reach this member's "
+        "port can join the cluster and take any lock"};
   });
 }
 
@@ -253,7 +253,7 @@ NodeOptions ToNodeOptions(const CoordinatorOptions& options) {
       .zone = std::string(absl::StripAsciiWhitespace(options.zone)),
       .leader_zone =
           std::string(absl::StripAsciiWhitespace(options.leader_zone)),
-      .await_init = options.await_init};
+      .await_init = options.await_init.value_or(false)};
 }
 
 absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
@@ -262,10 +262,15 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
     return CreateClientParts(std::move(options), threading);
   absl::StatusOr<Preparation> prepared = Prepare(options);
   if (!prepared.ok()) return prepared.status();
-  auto& [files, credentials, seed, seeds, endpoints, sorted] = *prepared;
+  auto& [files, credentials, seed, seeds, endpoints, sorted, defaults] = *prepared;
   absl::StatusOr<std::shared_ptr<Logger>> log =
       CreateLogger(std::move(options.log), options.log_level, threading);
   if (!log.ok()) return log.status();
+  if (defaults.uses_user_key) {
+    absl::StatusOr<KeyRing> key = LoadUserKey(FindUserKeyPath(), log->get());
+    if (!key.ok()) return key.status();
+    credentials.members = std::make_shared<StreamSecurity>(*std::move(key));
+  }
   absl::StatusOr<KeptMemory> kept =
       OpenMemory(ToMemoryChoice(options, seed), *log);
   if (!kept.ok()) return kept.status();
@@ -273,6 +278,7 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
       kept->remembers_cluster() && !options.force_bootstrap;
   DriverOptions driver_options =
       ToDriverOptions(options, seed, endpoints, sorted, *std::move(kept));
+  driver_options.node.may_vanish = defaults.may_vanish;
   driver_options.has_thread = threading == Threading::kOwnThread;
   driver_options.busy_poll = options.busy_poll;
   driver_options.log = *log;
@@ -288,19 +294,23 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
     driver_options.recorder = *std::move(recorder);
   }
   LogAddresses(log->get(), endpoints);
-  WarnIfOpenToAll(log->get(), endpoints.bind, credentials);
+  WarnIfOpenToAll(log->get(), credentials);
   absl::StatusOr<std::unique_ptr<Driver>> created =
       Driver::Create(std::move(driver_options));
   if (!created.ok()) return created.status();
   Driver* const driver = created->get();
   const bool is_founder = IsFounder(driver->options(), remembers_cluster);
   const bool may_found = options.founders.empty() && !is_founder &&
-                         !remembers_cluster && options.bootstrap_expect != 0;
+                         !remembers_cluster && options.bootstrap_expect != 0 &&
+ options.vote != VotePolicy::kNever;
+  std::string default_directory =
+ defaults.has_default_directory ? options.data_dir : "";
   absl::StatusOr<std::unique_ptr<CoordinatorParts>> parts = CreatePartsOver(
       *std::move(created), *log, std::move(options), credentials);
   if (!parts.ok()) return parts.status();
   LockService* const service = (*parts)->service.get();
   (*parts)->driver = driver;
+  (*parts)->default_directory = std::move(default_directory);
   const absl::Status watched =
       files->Start(UseIn(**parts), *log, threading == Threading::kOwnThread);
   if (!watched.ok()) {
@@ -339,7 +349,9 @@ std::vector<absl::Status> CheckParts(
   if (node.name.empty()) node.name = node.address.ToString();
   return {Validate(node), CheckMemory(ToMemoryChoice(options, 0), node.id_mark),
           CheckRecorder(options),
-          CheckLocalServer(options, prepared->credentials)};
+          CheckLocalServer(options, prepared->credentials),
+          prepared->defaults.uses_user_key ? CheckUserKey(FindUserKeyPath())
+                                           : absl::OkStatus()};
 }
 
 absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreatePartsOver(

@@ -2,6 +2,7 @@
 #define IO_API_COORDINATOR_PARTS_H_
 
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -27,7 +28,8 @@ struct CoordinatorParts {
   std::unique_ptr<LocalServer> local_server;     // may be null
   std::unique_ptr<CredentialFiles> credentials;  // null of CreatePartsOver()
   bool is_client = false;                        // CoordinatorOptions::agent
-  bool is_left_running = false;  // AsyncCoordinator::LeaveRunning()
+  bool is_left_running = false;   // AsyncCoordinator::LeaveRunning()
+  std::string default_directory;  // empty if the member has none
 };
 
 enum class Threading {

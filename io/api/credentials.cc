@@ -1,6 +1,7 @@
 #include "io/api/credentials.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <cstdint>
@@ -20,6 +21,20 @@ namespace {
 // is noticed within two seconds, and must apply within three.
 constexpr absl::Duration kAccountTimeoutAtStart = absl::Seconds(1);
 constexpr absl::Duration kAccountTimeoutAtReload = absl::Milliseconds(500);
+
+// Whoever reads the key can be a member, which no access rule binds.
+absl::Status RequireHiddenFrom(std::optional<gid_t> group,
+                               const std::string& key) {
+  struct stat info = {};
+  if (stat(key.c_str(), &info) != 0 || info.st_gid != group ||
+      (info.st_mode & S_IRGRP) == 0) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the group of the local socket can read this member's key, and so pose "
+      "as a member: run `chown ",
+      geteuid(), " ", Escape(key), "; chmod 600 ", Escape(key), "`"));
+}
 
 }  // namespace
 
@@ -72,6 +87,10 @@ absl::Status CredentialFiles::ReadRules(Credentials& credentials,
 }
 
 absl::Status CredentialFiles::ReadSecurity(Credentials& credentials) {
+  absl::Status hidden = RequireHiddenFrom(paths_.socket_group, paths_.key_file);
+  hidden.Update(
+      RequireHiddenFrom(paths_.socket_group, paths_.certificates.key));
+  if (!hidden.ok()) return hidden;
   if (!paths_.key_file.empty()) {
     absl::StatusOr<KeyRing> ring = KeyRing::Load(paths_.key_file);
     if (!ring.ok()) return ring.status();

@@ -1,10 +1,13 @@
 #ifndef IO_API_CREDENTIALS_H_
 #define IO_API_CREDENTIALS_H_
 
+#include <sys/types.h>
+
 #include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
@@ -37,6 +40,8 @@ class CredentialFiles {
     std::string key_file;
     CertificateFiles certificates;
     std::string access_file;
+    // Its users must not be able to read the member's key.
+    std::optional<gid_t> socket_group;
   };
   // Gets what was read again, and why a part of it cannot be used.
   using Use = std::function<void(Credentials, absl::Status)>;

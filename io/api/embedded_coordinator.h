@@ -35,9 +35,9 @@ namespace cachalot {
 class EmbeddedCoordinator : public AsyncCoordinator {
  public:
   // Binds and begins to look for the cluster. Waits for nothing, and starts no
-  // thread, if it has no directory, `bind`, `advertise` and `seeds` are numeric
-  // addresses and `local_socket_group` is a number or empty. For names it waits
-  // for the name service, for those of seeds up to
+  // thread, if it keeps no log or metadata on disk, `bind`, `advertise` and
+  // `seeds` are numeric addresses and `local_socket_group` is a number or
+  // empty. For names it waits for the name service, for those of seeds up to
   // SeedTiming::first_answer_max, and has threads that look seeds up for as
   // long as it lives.
   //

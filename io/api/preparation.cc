@@ -13,6 +13,7 @@
 #include "io/discovery/host_port.h"
 #include "io/discovery/local_network.h"
 #include "io/discovery/resolver.h"
+#include "io/local/path.h"
 #include "io/os/escape.h"
 #include "io/os/socket.h"
 
@@ -93,10 +94,17 @@ absl::StatusOr<Preparation> Prepare(CoordinatorOptions& options) {
   const absl::StatusOr<BindAddress> bind =
       ResolveBind(options.bind, options.lookup);
   if (!bind.ok()) return bind.status();
-  auto files = std::make_unique<CredentialFiles>(CredentialFiles::Paths{
-      options.key_file, options.certificates, options.access_file});
+  CredentialFiles::Paths paths = {options.key_file, options.certificates,
+                                  options.access_file};
+  if (!options.local_socket_group.empty()) {
+    const absl::StatusOr<gid_t> group = FindGroup(options.local_socket_group);
+    if (!group.ok()) return group.status();
+    paths.socket_group = *group;
+  }
+  auto files = std::make_unique<CredentialFiles>(std::move(paths));
   absl::StatusOr<Credentials> credentials = files->Load();
   if (!credentials.ok()) return credentials.status();
+  const bool is_named = !options.name.empty();
   const absl::Status named = TakeName(files->name(), options);
   if (!named.ok()) return named;
   const absl::StatusOr<uint64_t> seed = DrawSeed();
@@ -112,12 +120,17 @@ absl::StatusOr<Preparation> Prepare(CoordinatorOptions& options) {
   const absl::Status expected =
       NameExpectedFounders(endpoints->advertise, sorted, options);
   if (!expected.ok()) return expected;
+  const absl::StatusOr<MemberDefaults> defaults = ApplyMemberDefaults(
+      {*endpoints, sorted.is_self_only, is_named, StatePlaces::OfThisUser()},
+      options);
+  if (!defaults.ok()) return defaults.status();
   return Preparation{.files = std::move(files),
                      .credentials = *std::move(credentials),
                      .seed = *seed,
                      .seeds = *std::move(seeds),
                      .endpoints = *std::move(endpoints),
-                     .sorted_seeds = std::move(sorted)};
+                     .sorted_seeds = std::move(sorted),
+                     .defaults = *defaults};
 }
 
 }  // namespace cachalot

@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "io/api/coordinator_options.h"
 #include "io/api/credentials.h"
+#include "io/api/member_defaults.h"
 #include "io/discovery/endpoints.h"
 #include "io/discovery/seeds.h"
 #include "io/service/seed_watch.h"
@@ -21,11 +22,11 @@ struct Preparation {
   std::unique_ptr<SeedWatch> seeds;
   Endpoints endpoints;
   SeedAddresses sorted_seeds;
+  MemberDefaults defaults;
 };
 
-// Completes the name, the founders and the lookup of `options`. It changes
-// nothing on the machine.
-// Errors: those of Coordinator::Create().
+// Completes the name, the founders, the lookup and the defaults of `options`.
+// It changes nothing on the machine. Errors: those of Coordinator::Create().
 absl::StatusOr<Preparation> Prepare(CoordinatorOptions& options);
 
 }  // namespace cachalot

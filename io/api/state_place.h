@@ -10,7 +10,7 @@
 
 namespace cachalot {
 
-// Where an agent keeps what it remembers unless --state-dir says otherwise:
+// The default data directory of an agent:
 //
 //   root         /var/lib/cachalot/CLUSTER/AGENT
 //   other users  $XDG_STATE_HOME/cachalot/CLUSTER/AGENT, or below

@@ -240,6 +240,21 @@ sh_test(
 )
 
 sh_test(
+    name = "strangers_test",
+    srcs = ["strangers_test.py"],
+    data = [
+        "//tests/released:survey.py",
+        "//tests/runner:needs",
+        "//tools:cachalot",
+        "//tools/install:compose.yaml",
+        "//tools/install:kubernetes.yaml",
+        "//tools/install/debian:cachalot.toml",
+        "//tools/release:image_config.json",
+    ],
+    tags = ["no-sandbox"],
+)
+
+sh_test(
     name = "crontab_files_test",
     srcs = ["crontab_files_test.py"],
     data = [
@@ -296,6 +311,7 @@ sh_test(
     visibility = ["//tests:__pkg__"],
 ) for name in [
     "backups_test",
+    "default_directory_test",
     "destructive_commands_test",
     "failover_test",
     "full_disk_test",

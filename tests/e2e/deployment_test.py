@@ -76,7 +76,7 @@ class Pod:
         self.words.append("--zone=" + variables["CACHALOT_ZONE"])
         self.environment = {**os.environ, "CACHALOT_AWAIT_INIT": variables["CACHALOT_AWAIT_INIT"]}
         if number == 0:
-            self.words.remove("--no-page")
+            self.words[self.words.index("--no-page")] = "--page"
         self.local = expand("--agent=$(CACHALOT_AGENT)")
         self.probe = container["readinessProbe"]["httpGet"]
         self.url = f"http://{self.ip}:{self.probe['port']}"

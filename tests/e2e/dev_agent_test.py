@@ -51,7 +51,7 @@ class DevAgentTest(unittest.TestCase):
     def local(self, command, *words):
         return run(PROGRAM, command, "--agent", self.socket, *words)
 
-    def test_it_is_ready_when_it_says_so_and_keeps_nothing(self):
+    def test_it_is_ready_when_it_says_so_and_keeps_its_locks(self):
         said = self.start()
         for word in [self.socket, self.page, "Python", "Go", "Node.js", "Java", "C++"]:
             self.assertIn(word, said)
@@ -64,9 +64,11 @@ class DevAgentTest(unittest.TestCase):
         self.agent.wait(PATIENCE_S)
         self.assertIn("--dev", self.local("status").stderr)
         self.page = free_address()
-        self.start()
+        self.assertIn(f"{self.socket}.data", self.start())
+        self.assertEqual(self.local("try", "KEY").returncode, 1)
+        self.stop()
+        self.start("--state-dir=")
         self.assertEqual(self.local("try", "KEY").returncode, 0)
-        self.assertEqual(list(self.private.iterdir()), [])
 
     def test_the_example_of_the_help_works_when_it_is_pasted_whole(self):
         example = run(PROGRAM, "--help").stdout.split("Example:\n")[1].split("\n\n")[0]

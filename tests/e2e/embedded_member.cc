@@ -43,7 +43,8 @@ CoordinatorOptions ToOptions(const std::vector<std::string>& words) {
       .data_dir = one("--data-dir"),
       .local_socket = one("--socket"),
       .clients = one("--clients"),
-      .record_dir = one("--record")};
+      .record_dir = one("--record"),
+      .await_init = false};
   CHECK(absl::ParseDuration(one("--session-ttl"), &options.lease.session_ttl));
   options.log = [](const LogRecord& record) {
     std::cerr << ToLine(record, absl::UTCTimeZone()) + "\n";

@@ -36,6 +36,7 @@ class OrdersTest(RunbookTest):
         return agent
 
     def start_founders(self, *flags: str) -> list[Agent]:
+        flags = flags or ("--await-init=false",)
         return [self.start_member(name, *flags) for name in FOUNDERS]
 
     def store_everywhere(self, agents: list[Agent], value: str) -> None:
@@ -69,13 +70,13 @@ class OrdersTest(RunbookTest):
         self.assertIn(why, result.stdout + result.stderr)
 
     def test_blank_founders_wait_for_init_and_again_when_their_volumes_are_missing(self) -> None:
-        first, second = (self.start_member(name, "--await-init") for name in FOUNDERS[:2])
+        first, second = (self.start_member(name) for name in FOUNDERS[:2])
         self.await_report(first, "init", "cachalot init", "blank")
         self.assert_refused(first.run("try", "k"), 4, "cachalot init")
         self.assertNotIn("--bootstrap", first.run("recover").stdout)
         await_true("the second founder", lambda: first.ask("status")["members_alive"] == 2)
         self.assert_refused(first.run("init", "--timeout", "2s"), 4, "missing: n3")
-        agents = [first, second, self.start_member("n3", "--await-init")]
+        agents = [first, second, self.start_member("n3")]
         self.store_everywhere(agents, "kept")
         await_true("the end of the wait", lambda: "order_wait_ended" in first.log.read_text())
         cluster = first.ask("status")["cluster"]
@@ -99,15 +100,36 @@ class OrdersTest(RunbookTest):
         self.assertEqual(first.ask("value", "k")["value"], "kept")
 
     def test_init_names_the_founders_at_another_member(self) -> None:
-        other = self.start_member("n4", "--await-init")
+        other = self.start_member("n4")
         self.assert_refused(other.run("init", "--timeout", "2s"), 1, "n1, n2, n3")
+
+    def test_init_names_a_founder_with_another_list(self) -> None:
+        first, _ = (self.start_member(name) for name in FOUNDERS[:2])
+        for flags in [], ["--founders", "n1,n2,n3,n4"]:
+            with Agent(PROGRAM, self.folder, "n3", "--data-dir", self.folder / "n3", *flags,
+                       join=first, address=self.addresses["n3"]):
+                await_true("the report", lambda: "that list: n3" in first.run("status").stdout)
+                self.assert_refused(first.run("init", "--timeout", "2s"), 4, "that list: n3")
+
+    def test_a_founder_that_awaits_no_init_passes_it_on(self) -> None:
+        first = self.start_member("n1", "--await-init=false")
+        for name in FOUNDERS[1:]:
+            self.start_member(name)
+        self.succeed(first, "init", "--timeout", "50s")
+        self.assertTrue(first.ask("status")["has_leader"])
+
+    def test_init_waits_for_an_agent_that_is_starting(self) -> None:
+        init = self.enterContext(subprocess.Popen(
+            [PROGRAM, "init", "--timeout", "50s", "--agent", self.folder / "n1.sock"]))
+        self.start("n1", "--await-init")
+        self.assertEqual(init.wait(PATIENCE_S), 0)
 
     def test_the_option_needs_a_data_directory(self) -> None:
         config, address = self.folder / "config", free_address()
         config.write_text(f'bind = "{address}"\njoin = ["{address}"]\nawait-init = true\n')
         check = [PROGRAM, "agent", "--config", config, "--check-config"]
         check += ["--socket", self.folder / "s"]
-        self.assert_refused(run(*check), 2, "--await-init needs --data-dir")
+        self.assert_refused(run(*check, "--state-dir="), 2, "--await-init excludes --state-dir")
         self.assertIn("is valid", output_of(*check, "--data-dir", self.folder / "data"))
 
     def test_blank_founders_that_hear_a_survivor_wait_for_its_recovery(self) -> None:

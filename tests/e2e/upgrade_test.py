@@ -52,7 +52,7 @@ class Host:
         self.arguments = ["agent", "--name", name, "--bind", addresses[name]]
         self.arguments += ["--join", ",".join(addresses.values()), "--founders", ",".join(NAMES)]
         self.arguments += ["--data-dir", self.data, "--key-file", folder / "key"]
-        self.arguments += ["--socket", self.socket]
+        self.arguments += ["--socket", self.socket, "--await-init=false"]
 
     def start(self, program):
         self.program = program

@@ -153,7 +153,6 @@ def packaged_cluster(machines=None, more_config=""):
     copy("pki", machines[0], machines[1:])
     for machine in machines:
         start_packaged_agent(machine, more_config)
-    machines[0].await_true("the agent", lambda: machines[0].ask("status").get("name"))
     machines[0].run(script("guide-cluster", "cachalot init").rstrip() + " --timeout 50s")
     for machine in machines:
         machine.await_ready(failures=1)
@@ -191,7 +190,7 @@ def services_connect_and_prometheus_scrapes():
     first = machines[0]
     for machine in machines:
         config = machine.path("/etc/cachalot/cachalot.toml")
-        config.write_text(config.read_text() + block("guide-cluster", "no-page").text)
+        config.write_text(config.read_text() + block("guide-cluster", "clients =").text)
         machine.run(script("guide-cluster", "systemctl restart"))
     first.run(script("guide-cluster", "cert client") + "\nmkdir /etc/web; mv web-pki /etc/web/pki")
     assert first.run(script("guide-cluster", "CACHALOT_CLIENT_CERT")) == "holding the lock\n"
@@ -205,7 +204,7 @@ def services_connect_and_prometheus_scrapes():
 
 def a_remote_job_survives_the_replacement_of_its_agent():
     *machines, new = checkouts(*NAMES, "lock4")
-    remote = block("guide-cluster", "no-page").text
+    remote = block("guide-cluster", "clients =").text
     first = packaged_cluster(machines, remote)[0]
     first.run(script("guide-cluster", "cert client") + "\nmkdir /etc/web; mv web-pki /etc/web/pki")
     *exports, _ = block("guide-cluster", "CACHALOT_CLIENT_CERT").commands()
@@ -393,7 +392,7 @@ def programs_link():
 def a_shared_key():
     machine, *_ = network(*NAMES)
     machine.run(script("security", "key generate"))
-    assert machine.path("/etc/cachalot/key").stat().st_mode & 0o777 == 0o640
+    assert machine.path("/etc/cachalot/key").stat().st_mode & 0o777 == 0o600
     path = "/etc/cachalot/cachalot.toml"
     machine.write(path, block("configuration", f"# {path}\n").text)
     machine.run(script("configuration", "--print-config"))
@@ -402,7 +401,7 @@ def a_shared_key():
 def a_remote_client_and_its_record():
     *agents, web = network(*NAMES, "web-1")
     first = agents[0]
-    *certificates, agent = block("security", "cachalot agent").commands()
+    *certificates, agent, init = block("security", "cachalot agent").commands()
     issue, send = block("security", "cert client").commands()
     first.run("\n".join([*certificates, issue]))
     copy("pki", first, [*agents[1:], web])
@@ -410,6 +409,7 @@ def a_remote_client_and_its_record():
         machine.write("/etc/cachalot/access", block("security", "user:root").text)
         machine.start(as_on(machine, agent) + " --clients :7947 --record DIR"
                       " --access-file /etc/cachalot/access")
+    first.run(init + " --timeout 50s")
     for machine in agents:
         machine.await_ready(failures=1)
     first.run(script("security", "access check"))

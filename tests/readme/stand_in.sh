@@ -22,16 +22,16 @@ start_unit() {
   echo $! > "${pid_file}"
 }
 
-# Runs the image's entry point with what follows the image's name, or its default
-# command in the background. The container's /certs is /var/certs.
+# Runs the image's entry point with what follows the image's name, and an agent
+# in the background. The container's /certs is /var/certs.
 run_container() {
   while [[ "$1" != localhost/cachalot:* ]]; do
     [[ "$1" != -e ]] || export "${2?}"
     shift
   done
   shift
-  (($# == 0)) || exec cachalot "$@"
-  CACHALOT_DEV_CERTS=/var/certs setsid cachalot agent --dev > /var/container.log 2>&1 &
+  [[ "$1" == agent ]] || exec cachalot "$@"
+  CACHALOT_DEV_CERTS=/var/certs setsid cachalot "$@" > /var/container.log 2>&1 &
 }
 
 case "${0##*/} $*" in

@@ -307,7 +307,7 @@ def session_facts(program, folder, agent_type=Agent):
 
     session = Session()
     http = free_address()
-    with start("n1", "--http", http) as n1:
+    with start("n1", "--http", http, "--page") as n1:
         n1.await_grants()
         with start("n2", join=n1) as n2, start("n3", join=n1):
             await_true("three voters", lambda: voters() == 3)

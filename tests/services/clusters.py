@@ -71,7 +71,7 @@ class Agents(Cluster):
             Agent(
                 program, folder, name, "--bind", bind, "--clients", client,
                 "--join", ",".join(binds), "--founders", ",".join(names),
-                "--data-dir", folder / name, *certificate_flags(pki, name),
+                "--data-dir", folder / name, "--await-init=false", *certificate_flags(pki, name),
             )
             for name, bind, client in zip(names, binds, clients)
         ]
@@ -109,6 +109,7 @@ class Embedded(Cluster):
                 "TLS_KEY": str(pki / f"{replica.name}.key"),
                 "TLS_CA": str(pki / "ca.pem"),
             }
+        replicas[0].environment["FIRST_START"] = "yes"
         self.observer = Agent(
             program, folder, "observer", "--bind", survey.free_address(),
             "--join", ",".join(binds), "--vote", "never", "--state-dir", "",

@@ -20,11 +20,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "io/api/coordinator.h"
 #include "io/api/credentials.h"
-#include "io/disk/state_dir.h"
 #include "io/local/path.h"
 #include "io/os/escape.h"
 #include "io/os/socket.h"
@@ -84,20 +82,6 @@ class EndSignal {
   std::mutex mutex_;
   std::optional<absl::Status> status_;
 };
-
-// Where the agent keeps what it remembers; empty: nowhere. A place that nobody
-// named but this program is not worth refusing to start for.
-std::string StateDirectory(const AgentOptions& options) {
-  if (options.state_dir.has_value()) return *options.state_dir;
-  const std::string place = DefaultStateDirectory(options);
-  if (place.empty()) return "";
-  const absl::Status made = StateDir::MakeDirectory(place);
-  if (made.ok()) return place;
-  absl::FPrintF(stderr,
-                "%s: no cluster metadata will be stored: %s (--state-dir)\n",
-                kCommand, made.message());
-  return "";
-}
 
 // Where programs on this machine will look for the agent.
 absl::StatusOr<std::string> SocketPath(const AgentOptions& options) {
@@ -260,19 +244,8 @@ ExitCode RunAgent(AgentOptions options, const RereadOptions& reread) {
   const absl::StatusOr<std::unique_ptr<Logger>> log = OpenLog(options);
   if (!log.ok()) return Fail(kCommand, log.status());
   CoordinatorOptions coordinator = ToCoordinatorOptions(options);
-  coordinator.state_dir = StateDirectory(options);
   coordinator.local_socket = *socket;
-  coordinator.log = [&log](const LogRecord& record) {
-    // The agent says that itself, in the words of its command line.
-    if (record.event != LogEvent::kInsecure) (*log)->Write(record);
-  };
-  if (options.insecure && !HasKeys(options)) {
-    LogTo(log->get(), LogEvent::kInsecure, [] {
-      return LogText{
-          "--insecure: anyone who can reach this agent's port can join the "
-          "cluster and take any lock"};
-    });
-  }
+  coordinator.log = [&log](const LogRecord& record) { (*log)->Write(record); };
   Chores chores = {options, reread, **log, dev_files};
   absl::Status status;
   if (!options.monitor.http.empty()) {

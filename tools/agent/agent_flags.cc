@@ -34,9 +34,10 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
   AddOption(command, "--key-file", "FILE", options.key_file,
             "the shared secret that authenticates and encrypts traffic "
             "between members; reloaded when it changes");
-  command.add_flag("--insecure", options.insecure,
-                   "allow a non-loopback address without --key-file or --cert; "
-                   "anyone who reaches it can take any lock");
+  command.add_flag(
+      "--insecure", options.insecure,
+      "without --key-file and --cert: do not authenticate members; "
+      "anyone who reaches the port can take any lock");
   command.add_flag(
       "--bootstrap", options.bootstrap,
       "bootstrap the cluster at once; only for its very first start");
@@ -45,22 +46,24 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
       .add_option_function<std::string>(
           "--state-dir",
           [&options](const std::string& path) { options.state_dir = path; },
-          "the directory for persistent cluster metadata; empty for none "
-          "[AGENT in /var/lib/cachalot/CLUSTER if root runs the agent, else in "
-          "$XDG_STATE_HOME/cachalot/CLUSTER; AGENT is the name or the port]")
+          "instead of --data-dir: keep the log in memory, so that a restart "
+          "of all agents loses locks and values, and store only metadata "
+          "here; empty for nothing")
       ->type_name("DIR")
       ->expected(0, 1);  // so that "--state-dir=" is an empty one
   AddOption(command, "--data-dir", "DIR", options.data_dir,
-            "instead of --state-dir: also store the Raft log, so that "
-            "locks and values survive a restart of all agents");
+            "the directory for the Raft log "
+            "[AGENT in /var/lib/cachalot/CLUSTER if root runs the agent, else "
+            "in $XDG_STATE_HOME/cachalot/CLUSTER; AGENT is the name or the "
+            "port]");
   AddChoice<bool>(
       command, "--fsync", options.fsync, {{"always", true}, {"none", false}},
-      "with --data-dir: always (a grant waits for the disks of a quorum) or "
+      "always (a grant waits for the disks of a quorum) or "
       "none (after a power failure a lock may be granted twice) [always]");
   command.add_flag("--await-init", options.await_init,
-                   "with --data-dir: bootstrap no cluster from blank "
-                   "directories until `cachalot init`, because the volumes "
-                   "may just be missing");
+                   "bootstrap no cluster from blank data directories until "
+                   "`cachalot init`; --await-init=false is for throwaway "
+                   "clusters [true, except for a single founder on loopback]");
   command.add_flag("--force-bootstrap", options.force_bootstrap,
                    "bootstrap a new cluster although the directory names "
                    "another, which must be permanently gone; for one start");
@@ -116,7 +119,7 @@ void AddDevFlags(CLI::App& command, AgentOptions& options) {
   const std::string group = "Development";
   command
       .add_flag("--dev", options.dev,
-                "run a cluster of one on loopback that stores nothing, serve "
+                "run a cluster of one on loopback, serve "
                 "the web page, and print how clients connect")
       ->group(group);
   AddOption(command, "--dev-certs", "DIR", options.dev_certs,
@@ -148,20 +151,25 @@ void AddTrustFlags(CLI::App& command, AgentOptions& options) {
             "with --cert: serve clients on other machines at this address")
       ->group(group);
   AddOption(command, "--access-file", "FILE", options.access_file,
-            "the access rules [local users have all rights; remote "
-            "clients may acquire and read locks]")
+            "the access rules [root and the agent's user have all rights; "
+            "other clients may acquire and read locks]")
       ->group(group);
 }
 
 void AddHttpFlags(CLI::App& command, MonitorArguments& monitor,
                   const std::string& group) {
   AddOption(command, "--http", "HOST:PORT", monitor.http,
-            "serve /metrics, /healthz, /readyz and a web page, without "
+            "serve /metrics, /healthz and /readyz, without "
             "authentication; :PORT means all addresses")
       ->group(group);
   command
+      .add_flag("--page", monitor.page,
+                "also serve the web page, and name keys in the metrics; every "
+                "visitor then sees keys, owners and tokens")
+      ->group(group);
+  command
       .add_flag("--no-page", monitor.no_page,
-                "disable the web page, which shows keys and owners")
+                "serve no page, which is the default; overrides --page")
       ->group(group);
 }
 
@@ -211,9 +219,11 @@ void AddProtocolFlags(CLI::App& command, AgentOptions& options) {
               "how long a member must be up to date before it gets a vote");
   AddDuration(command, "--replace-voter-after", consensus.replace_voter_after,
               "a failed voter is replaced after this time");
-  AddDuration(
-      command, "--replace-disk-voter-after", consensus.replace_disk_voter_after,
-      "the same for a voter with --data-dir, which may return with its log");
+  AddDuration(command, "--replace-disk-voter-after",
+              consensus.replace_disk_voter_after,
+              "the same for a voter that was given --data-dir, which may "
+              "return with its "
+              "log");
   AddDuration(command, "--birth-delay", options.birth_delay,
               "how long a founder looks for an existing cluster before it "
               "bootstraps one");

@@ -7,8 +7,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "io/api/state_place.h"
-#include "io/discovery/endpoints.h"
 #include "io/discovery/host_port.h"
 #include "io/discovery/seeds.h"
 #include "tools/agent/flag_names.h"
@@ -55,19 +53,6 @@ absl::Status CheckClients(const AgentOptions& options) {
       "--clients needs certificates (--cert, --key, --ca)");
 }
 
-// Who joins a cluster can take every lock, and grant it twice.
-absl::Status RequireKeys(const AgentOptions& options) {
-  if (HasKeys(options) || options.insecure) return absl::OkStatus();
-  const absl::StatusOr<BindAddress> bind = ResolveBind(options.bind);
-  // What is wrong with it is for the library to say.
-  if (!bind.ok() || bind->address.IsLoopback()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "anyone who can reach ", options.bind,
-      " could join the cluster and take its locks: give all agents the same "
-      "--key-file (see `cachalot key`) or each a --cert, or pass --insecure if "
-      "only members can reach this network"));
-}
-
 // What the library would refuse too, in the words of the command line.
 absl::Status RequireSeeds(const AgentOptions& options) {
   const bool is_own_seed =
@@ -97,10 +82,13 @@ absl::Status RequireSeeds(const AgentOptions& options) {
 }
 
 absl::Status RequireDataDirectory(const AgentOptions& options) {
-  if (!options.await_init || !options.data_dir.empty()) return absl::OkStatus();
+  if (!options.await_init || !options.data_dir.empty() ||
+      !options.state_dir.has_value()) {
+    return absl::OkStatus();
+  }
   return absl::InvalidArgumentError(
-      "--await-init needs --data-dir, because a cluster in memory must "
-      "bootstrap again by itself: set the directory, or omit the option");
+      "--await-init excludes --state-dir, because a cluster in memory must "
+      "bootstrap again by itself: omit one of them");
 }
 
 absl::Status RequireSocket(const AgentOptions& options) {
@@ -138,7 +126,6 @@ absl::Status CheckAddresses(const AgentOptions& options) {
 
 absl::Status CheckComplete(const AgentOptions& options) {
   absl::Status status = InAgentTerms(RequireSeeds(options), options);
-  status.Update(InAgentTerms(RequireKeys(options), options));
   status.Update(InAgentTerms(RequireDataDirectory(options), options));
   status.Update(CheckValues(options));
   status.Update(RequireSocket(options));
@@ -151,10 +138,6 @@ absl::Status InAgentTerms(const absl::Status& status,
       status.code(), NameOrigins(NameFlags(status.message()), options.origins));
 }
 
-bool HasKeys(const AgentOptions& options) {
-  return !options.key_file.empty() || !options.certificates.empty();
-}
-
 std::optional<uint16_t> PortOf(const std::string& bind) {
   uint32_t port = 0;
   const size_t colon = bind.rfind(':');
@@ -163,12 +146,6 @@ std::optional<uint16_t> PortOf(const std::string& bind) {
                        port <= 65535;
   if (!is_port) return std::nullopt;
   return static_cast<uint16_t>(port);
-}
-
-std::string DefaultStateDirectory(const AgentOptions& options) {
-  if (!options.data_dir.empty()) return "";
-  return StatePlaces::OfThisUser().DirectoryOf(
-      options.cluster, options.name, PortOf(options.bind).value_or(0));
 }
 
 CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options) {
@@ -191,7 +168,10 @@ CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options) {
   result.fsync = options.fsync;
   result.busy_poll = options.busy_poll && !options.no_busy_poll;
   result.force_bootstrap = options.force_bootstrap;
-  result.await_init = options.await_init;
+  if (options.given.contains("await-init"))
+    result.await_init = options.await_init;
+  result.insecure = options.insecure;
+  result.in_memory = options.state_dir == "" && options.data_dir.empty();
   result.bootstrap_expect = options.bootstrap_expect;
   result.is_agent = true;
   result.vote = options.vote;

@@ -30,9 +30,9 @@ struct AgentOptions {
   std::vector<std::string> founders;
   bool bootstrap = false;
   std::optional<int> bootstrap_expect;
-  // Unset: StatePlaces::DirectoryOf(), if it can be made. Empty: none.
-  std::optional<std::string> state_dir;
-  std::string data_dir;  // empty: none
+  // Without either, the default data directory.
+  std::optional<std::string> state_dir;  // empty: nothing is stored
+  std::string data_dir;
   std::string key_file;  // empty: none
   CertificateFiles certificates;
   std::string clients;      // empty: none
@@ -45,7 +45,7 @@ struct AgentOptions {
   bool busy_poll = false;
   bool no_busy_poll = false;  // overrides `busy_poll`
   bool force_bootstrap = false;
-  bool await_init = false;
+  bool await_init = false;  // counts only if it is in `given`
   std::string zone;
   std::string leader_zone;
   VotePolicy vote = VotePolicy::kAuto;
@@ -79,13 +79,10 @@ absl::Status CheckComplete(const AgentOptions& options);
 absl::Status InAgentTerms(const absl::Status& status,
                           const AgentOptions& options);
 
-bool HasKeys(const AgentOptions& options);
 // Nothing if there is none: that is for the library to refuse.
 std::optional<uint16_t> PortOf(const std::string& bind);
-// For an unset `state_dir`; empty: none.
-std::string DefaultStateDirectory(const AgentOptions& options);
 
-// Without the default socket and state directory.
+// Without the default socket.
 CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options);
 
 }  // namespace cachalot::tools

@@ -19,7 +19,6 @@
 #include "io/api/coordinator_parts.h"
 #include "io/api/preparation.h"
 #include "io/discovery/endpoints.h"
-#include "io/disk/state_dir.h"
 #include "io/local/installation.h"
 #include "io/local/path.h"
 #include "io/os/file_bytes.h"
@@ -67,12 +66,16 @@ absl::Status BecomeServiceUser() {
 
 // Before the first start of the service, there is nothing to check in these.
 void OmitDirectoriesThatSystemdCreates(AgentOptions& options) {
-  for (const char* const top : {kServiceRunDirectory, kServiceStateDirectory}) {
-    if (access(top, F_OK) == 0) continue;
-    const auto omit = [top](std::string& path) {
+  for (const std::string top : {kServiceRunDirectory, kServiceStateDirectory}) {
+    if (access(top.c_str(), F_OK) == 0) continue;
+    const auto omit = [&top](std::string& path) {
       if (absl::StartsWith(path + "/", top)) path.clear();
     };
-    if (!options.data_dir.empty() && !options.state_dir) options.state_dir = "";
+    // The default directory is in the user's home, which is one of these.
+    if (!options.state_dir.has_value() &&
+        (!options.data_dir.empty() || top == kServiceStateDirectory)) {
+      options.state_dir = "";
+    }
     if (options.state_dir.has_value()) omit(*options.state_dir);
     omit(options.data_dir);
     options.await_init &= !options.data_dir.empty();
@@ -141,14 +144,8 @@ void WarnAboutMember(const AgentOptions& options, const Preparation& prepared) {
   }
 }
 
-// Chooses the socket and the state directory as a start does.
-absl::Status ChooseDefaultPlaces(AgentOptions& options) {
-  // The agent does without a default directory that it cannot create.
-  if (const std::string place = DefaultStateDirectory(options);
-      !options.state_dir.has_value() && (access(place.c_str(), F_OK) == 0 ||
-                                         StateDir::CheckWritable(place).ok())) {
-    options.state_dir = place;
-  }
+// As a start does.
+absl::Status ChooseDefaultSocket(AgentOptions& options) {
   if (!options.socket.empty()) return absl::OkStatus();
   const absl::StatusOr<std::string> socket =
       LocalSocketPlaces::OfThisUser().Check(PortOf(options.bind).value_or(0));
@@ -160,7 +157,7 @@ absl::Status PrepareAsService(AgentOptions& options) {
   absl::Status status = geteuid() == 0 ? BecomeServiceUser() : absl::OkStatus();
   // The unit's working directory, from which relative paths start.
   if (chdir("/") != 0) status.Update(SystemError("chdir /", errno));
-  const absl::Status chosen = ChooseDefaultPlaces(options);
+  const absl::Status chosen = ChooseDefaultSocket(options);
   // The user's home is one of the directories that systemd creates.
   if (access(kServiceStateDirectory, F_OK) == 0) status.Update(chosen);
   OmitDirectoriesThatSystemdCreates(options);
@@ -172,7 +169,7 @@ std::vector<absl::Status> CheckAll(AgentOptions options) {
   status.Update(CheckAddresses(options));
   if (!status.ok()) return {status};
   status = IsConfigOfService(options) ? PrepareAsService(options)
-                                      : ChooseDefaultPlaces(options);
+                                      : ChooseDefaultSocket(options);
   if (!status.ok()) return {status};
   CoordinatorOptions member = ToCoordinatorOptions(options);
   const absl::StatusOr<Preparation> prepared = Prepare(member);

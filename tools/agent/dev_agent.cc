@@ -33,7 +33,7 @@
 namespace cachalot::tools {
 namespace {
 
-// These would store state, form a cluster with other members, or replace the
+// These would move its state, form a cluster with other members, or replace the
 // certificates.
 constexpr std::array kNotWithDev = {
     "advertise", "await-init", "bootstrap-expect",
@@ -132,7 +132,7 @@ absl::Status ApplyDevDefaults(AgentOptions& options) {
     if (!options.given.contains(name)) continue;
     const auto origin = options.origins.find(name);
     return absl::InvalidArgumentError(absl::StrCat(
-        "--dev runs a cluster of one that stores nothing, so it excludes --",
+        "--dev runs a cluster of one that needs no settings, so it excludes --",
         name,
         origin == options.origins.end() ? "" : " (" + origin->second + ")"));
   }
@@ -146,8 +146,9 @@ absl::Status ApplyDevDefaults(AgentOptions& options) {
   set("log-level", options.log_level, LogLevel::kWarning);
   set("birth-delay", options.birth_delay, absl::ZeroDuration());
   if (!options.dev_certs.empty()) set("clients", options.clients, ":7947");
-  options.state_dir = "";
-  options.bootstrap = true;
+  set("page", options.monitor.page, true);
+  options.bootstrap_expect = 1;
+  options.bootstrap = options.state_dir.has_value();
   absl::Status status = RequireLoopback("--bind", options.bind);
   status.Update(RequireLoopback("--http", options.monitor.http));
   status.Update(RequirePort("--http", options.monitor.http));
@@ -162,6 +163,9 @@ DevFiles::~DevFiles() {
 
 absl::Status DevFiles::Create(AgentOptions& options) {
   absl::Status status = ChooseSocket(options);
+  // The holders of an earlier process know this socket, and may still work.
+  if (!options.state_dir.has_value())
+    options.data_dir = options.socket + ".data";
   if (!status.ok() || options.dev_certs.empty()) return status;
   status = MakeCertificates(options);
   if (status.ok()) return status;
@@ -227,10 +231,11 @@ absl::Status DevFiles::Export(const AgentOptions& options) const {
 std::string DescribeDevAgent(const AgentOptions& options) {
   const std::string socket = ShellWord(options.socket);
   std::string text = absl::Substitute(
-      R"(Cachalot is ready for development. It stores nothing: its locks end with it.
+      R"(Cachalot is ready for development. Its locks and values outlast a restart; to begin anew, remove its data.
 
   Page     http://$0/
   Socket   export CACHALOT_AGENT=$1
+  Data     $2
 
   Shell    cachalot run KEY -- COMMAND
   Python   with cachalot.connect().lock("KEY", ttl=30): ...
@@ -241,7 +246,9 @@ std::string DescribeDevAgent(const AgentOptions& options) {
   C        cachalot_member_options options = {.size = sizeof(options), .agent = "default"};
   HTTP     curl --unix-socket $1 -d '{"key": "KEY", "ttl": "30s"}' http://localhost/v1/acquire
 )",
-      options.monitor.http, socket);
+      options.monitor.http, socket,
+      options.data_dir.empty() ? "none is stored"
+                               : ShellWord(options.data_dir));
   if (options.dev_certs.empty()) return text;
   return text + absl::Substitute(
                     R"(

@@ -13,8 +13,9 @@ namespace cachalot::tools {
 // Errors: InvalidArgument (an option contradicts --dev).
 absl::Status ApplyDevDefaults(AgentOptions& options);
 
-// The files of a development agent. All but the client's certificate are in a
-// temporary directory, which the destructor removes.
+// The files of a development agent. Its data directory is beside its socket.
+// Its own certificates are in a temporary directory, which the destructor
+// removes.
 class DevFiles {
  public:
   DevFiles() = default;
@@ -22,7 +23,8 @@ class DevFiles {
   DevFiles& operator=(const DevFiles&) = delete;
   ~DevFiles();
 
-  // Chooses the socket, creates the certificates, and sets both in `options`.
+  // Chooses the socket and the data directory, creates the certificates, and
+  // sets all three in `options`.
   // Errors: InvalidArgument, and those of the files.
   absl::Status Create(AgentOptions& options);
   // Writes the client's files. To be called when the agent has its ports, so

@@ -21,7 +21,7 @@ constexpr size_t kCommandIndent = 19;
 constexpr std::pair<absl::string_view, absl::string_view> kEverydayOptions[] = {
     {"agent",
      "--dev --config --check-config --cluster --bind --join --founders "
-     "--data-dir --await-init --cert --cert-key --ca --crl --clients --http"},
+     "--data-dir --cert --cert-key --ca --crl --clients --http"},
     {"run", "--wait --ttl --time-limit"},
     {"elect", "--ttl --grace"},
     {"cron", "--zone --time-limit"},

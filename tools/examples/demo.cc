@@ -188,6 +188,7 @@ class Demo {
     options.bind = AddressOf(member);
     options.seeds = {AddressOf(holder_)};
     options.bootstrap = bootstraps;
+    options.in_memory = true;
     options.birth_delay = absl::ZeroDuration();
     options.lease.session_ttl = SessionTtl();
     absl::StatusOr<DemoMember> started = DemoMember::Start(options);

@@ -222,6 +222,8 @@ ExitCode Main(int argc, char** argv) {
   options.seeds = {seed};
   // The one that is its own seed founds a cluster for this example alone.
   options.bootstrap = options.bind == seed;
+  // That cluster ends with the example, and until then each process may vote.
+  options.in_memory = true;
   CatchInterrupts();
   return Run(std::move(options), moment);
 }

@@ -73,7 +73,7 @@ class ClusterTest(unittest.TestCase):
         self.folder = pathlib.Path(tempfile.mkdtemp(dir="/tmp"))
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
         addresses = [free_address() for _ in range(3)]
-        common = ["--join", *addresses, "--founders", "a,b,c", *flags]
+        common = ["--join", *addresses, "--founders", "a,b,c", "--await-init=false", *flags]
         self.agents = []
         for name, address in zip("abc", addresses):
             own = [*common, storage, self.folder / name]

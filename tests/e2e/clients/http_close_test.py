@@ -100,7 +100,7 @@ class HttpCloseTest(unittest.TestCase):
         for name, address in zip("abc", addresses):
             flags = ["--join", *addresses, "--founders", "a,b,c", "--data-dir", folder / name]
             flags += ["--cert", folder / f"{name}.pem", "--key", folder / f"{name}.key"]
-            flags += ["--ca", folder / "ca.pem"]
+            flags += ["--ca", folder / "ca.pem", "--await-init=false"]
             flags += ["--clients", cls.clients] if name == "a" else []
             agent = Agent(PROGRAM, folder, name, *flags, address=address)
             cls.agents.append(cls.enterClassContext(agent))

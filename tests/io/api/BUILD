@@ -15,6 +15,7 @@ room_tests(
         "//io/discovery",
         "//io/local",
         "//io/os",
+        "//io/secure",
         "//io/service",
         "//io/telemetry",
         "//tests/io/testing",

@@ -44,9 +44,28 @@ TEST(RestartTest, ABlankFounderAwaitsInit) {
   std::filesystem::remove_all(options.data_dir);
 }
 
+TEST(RestartTest, InitSucceedsOnlyWhenAllFoundersHaveBootstrapped) {
+  const auto start = [](const std::string& name, const std::string& seed) {
+    CoordinatorOptions options = Member({seed});
+    options.bootstrap = false;
+    options.name = name;
+    options.founders = {"ann", "bob"};
+    options.data_dir = testing::TempDir() + "/init_of_" + name;
+    return Coordinator::Create(options).value();
+  };
+  const auto ann = start("ann", "127.0.0.1:0");
+  const absl::Status early = ann->Init(absl::Milliseconds(200));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(early));
+  EXPECT_THAT(std::string(early.message()), testing::HasSubstr("missing: bob"));
+  const auto bob = start("bob", ann->address().ToString());
+  EXPECT_EQ(bob->Init(LongWait()), absl::OkStatus());
+  EXPECT_FALSE(bob->GetStatus()->cluster.IsNone());
+}
+
 TEST(RestartTest, ConnectNamesAQuarantine) {
   CoordinatorOptions options = Founder();
   options.bootstrap = false;
+  options.in_memory = true;
   options.lease.session_ttl = absl::Minutes(1);
   const auto member = Coordinator::Create(options).value();
   const absl::Time end = absl::Now() + LongWait();

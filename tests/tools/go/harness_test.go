@@ -203,7 +203,7 @@ func startCluster(t *testing.T, size int, flags ...string) *cluster {
 		a := &agent{socket: filepath.Join(folder, name+".sock"), clients: freeAddress(t)}
 		a.words = append([]string{program, "agent", "--bind", addresses[i], "--join", strings.Join(addresses, ","),
 			"--founders", strings.Join(names, ","), "--birth-delay", "100ms", "--promote-after", "100ms",
-			"--data-dir", filepath.Join(folder, name), "--fsync", "none", "--socket", a.socket, "--clients", a.clients,
+			"--await-init=false", "--data-dir", filepath.Join(folder, name), "--fsync", "none", "--socket", a.socket, "--clients", a.clients,
 			"--cert", c.file(name + ".pem"), "--key", c.file(name + ".key"), "--ca", c.file("ca.pem"),
 			"--crl", c.file("crl.pem")}, flags...)
 		a.process = start(t, nil, a.words...)

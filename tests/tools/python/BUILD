@@ -24,7 +24,7 @@
     ("loan_test", "loan_test.py", []),
     ("loss_test", "loss_test.py", []),
     ("maximum_hold_test", "maximum_hold_test.py", []),
-    ("member_test", "member_test.py", []),
+    ("member_test", "member_test.py", ["//tests/runner:needs"]),
     ("scale_test", "scale_test.py", []),
     ("misuse_test", "misuse_test.py", []),
     ("package_test", "package_test.py", [

@@ -4,6 +4,7 @@ import asyncio
 import concurrent.futures
 import pathlib
 import queue
+import sys
 import tempfile
 import threading
 import unittest
@@ -11,7 +12,8 @@ import unittest.mock
 
 import cachalot
 from cachalot import _native
-from tests.released.survey import PATIENCE_S, await_true
+from tests.released.survey import PATIENCE_S, await_true, free_address, output_of
+from tests.runner.needs import skip_without
 from tests.tools.python import agents
 
 
@@ -33,6 +35,40 @@ class MemberTest(unittest.TestCase):
         self.member = cachalot.Member("127.0.0.1:0", seeds=[self.agent.address])
         self.addCleanup(self.member.close)
         self.member.connect(timeout=PATIENCE_S)
+
+    def test_blank_founders_bootstrap_on_init(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        addresses = {name: free_address() for name in ["ann", "bob"]}
+
+        def start(name):
+            member = cachalot.Member(addresses[name], addresses.values(), name=name,
+                                     founders=addresses, data_dir=f"{folder}/{name}")
+            self.addCleanup(member.close)
+            return member
+
+        ann = start("ann")
+        with self.assertRaisesRegex(cachalot.NotGrantedInTime, "cachalot init"):
+            ann.connect(timeout=0.1)
+        with self.assertRaisesRegex(cachalot.NotGrantedInTime, "missing: bob"):
+            ann.init(timeout=0.1)
+        start("bob").init(timeout=PATIENCE_S)
+        ann.lock(self.key, wait=PATIENCE_S).release()
+
+    def test_a_founder_on_loopback_keeps_its_values_without_a_setting(self):
+        skip_without(self, "user-namespaces")
+        program = f"""if True:
+            import cachalot
+            with cachalot.Member("{(address := free_address())}", "{address}") as member:
+                with member.lock("count", wait={PATIENCE_S}) as held:
+                    print(held.value())
+                    held.set_value("kept", stays=True)"""
+        twice = 'mount -t tmpfs none /var/lib && "$@" && "$@"'
+        output = output_of("unshare", "-rm", "sh", "-c", twice, "-", sys.executable, "-c", program)
+        self.assertEqual(["kept" in line for line in output.splitlines()], [False, True])
+
+    def test_a_member_beyond_loopback_needs_a_key(self):
+        with self.assertRaisesRegex(cachalot.Error, "key_file"):
+            cachalot.Member("0.0.0.0:0", seeds=[self.agent.address])
 
     def revoke(self, key):
         result = self.agent.run("release", key, "--force", "--reason", "test")

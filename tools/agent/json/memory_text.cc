@@ -24,7 +24,7 @@ std::string WhereItLooks(const AgentStatus& status) {
 
 std::string MemoryInWords(const AgentStatus& status) {
   if (status.memory.state_dir.empty())
-    return "not stored: the agent has no --state-dir";
+    return "not stored: the member has no directory";
   const std::string remembered =
       status.memory.cluster.IsNone()
           ? "no cluster"
@@ -47,7 +47,7 @@ std::string WhatToDo(const AgentStatus& status) {
         ": the cluster is new, and leases from an earlier cluster may still be "
         "valid",
         status.memory.state_dir.empty()
-            ? "; a --state-dir, or --bootstrap at the very first start, avoids "
+            ? "; a --data-dir, or --bootstrap at the very first start, avoids "
               "this"
             : "; if all its holders have stopped, see `cachalot "
               "end-quarantine`");

@@ -43,6 +43,8 @@ absl::StatusOr<Members> StartMembers(int count, const std::string& folder) {
     options.seeds = {members.empty() ? options.bind
                                      : members[0]->address().ToString()};
     options.bootstrap = members.empty();
+    options.vote = VotePolicy::kPrefer;
+    options.insecure = true;
     options.birth_delay = absl::Milliseconds(20);
     absl::StatusOr<std::unique_ptr<Coordinator>> member =
         Coordinator::Create(std::move(options));
@@ -216,6 +218,7 @@ absl::Status FillTable(const std::string& seed, int locks) {
     CoordinatorOptions options;
     options.bind = "127.0.0.1:0";
     options.seeds = {seed};
+    options.insecure = true;
     options.lease.session_ttl = absl::Hours(1);
     absl::StatusOr<std::unique_ptr<Coordinator>> member =
         Coordinator::Create(std::move(options));

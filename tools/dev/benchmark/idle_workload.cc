@@ -30,7 +30,9 @@ IdleFigures ReadTotals(AgentCluster& cluster) {
 
 absl::StatusOr<IdleFigures> MeasureIdle(int agents, absl::Duration duration) {
   absl::StatusOr<AgentCluster> cluster =
-      AgentCluster::Create({.size = agents, .founders = 3});
+      AgentCluster::Create({.size = agents,
+                            .security = AgentCluster::Security::kNone,
+                            .founders = 3});
   if (!cluster.ok()) return cluster.status();
   absl::Status status = cluster->StartAll();
   for (int i = 0; status.ok() && i < agents; ++i) {

@@ -114,7 +114,11 @@ absl::StatusOr<AgentCluster> AgentCluster::Create(Options options) {
 }
 
 absl::Status AgentCluster::MakeSecrets() {
-  if (options_.security == Security::kNone) return absl::OkStatus();
+  if (options_.security == Security::kUserKey) return absl::OkStatus();
+  if (options_.security == Security::kNone) {
+    for (Agent& agent : agents_) agent.flags.push_back("--insecure");
+    return absl::OkStatus();
+  }
   if (options_.security == Security::kKey) {
     const std::string file = folder_ + "/key";
     for (Agent& agent : agents_) agent.flags.push_back("--key-file=" + file);
@@ -181,6 +185,7 @@ absl::Status AgentCluster::Start(int agent, std::vector<std::string> flags,
       absl::FormatDuration(options_.session_ttl),
       options_.keeps_log ? "--data-dir" : "--state-dir",
       DirectoryOf(agent),
+      "--await-init=false",
       "--founders",
       absl::StrJoin(names, ","),
       "--join"};

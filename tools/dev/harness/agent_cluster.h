@@ -20,13 +20,13 @@ namespace cachalot::tools {
 // tests stand on. Everything is gone when this is destroyed.
 class AgentCluster {
  public:
-  enum class Security { kNone, kKey, kCertificates };
+  enum class Security { kUserKey, kNone, kKey, kCertificates };
   struct Options {
     int size = 3;
     absl::Duration session_ttl = absl::Seconds(10);
     bool keeps_log = false;  // --data-dir in place of --state-dir
     // With certificates they also serve clients over TLS.
-    Security security = Security::kNone;
+    Security security = Security::kUserKey;
     bool records = false;
     // Their addresses; empty: all have 127.0.0.1.
     std::vector<std::string> hosts;

@@ -86,6 +86,8 @@ int main() {
   options.seeds = absl::StrSplit(Setting("SEEDS", "127.0.0.1:7946"), ',');
   options.founders = absl::StrSplit(Setting("FOUNDERS", "r1"), ',');
   options.data_dir = Setting("DATA_DIR", "data");
+  // The fallbacks above must not create a cluster of one by accident.
+  options.await_init = true;
   options.key_file = Setting("KEY_FILE", "");
   options.certificates.cert = Setting("TLS_CERT", "");
   options.certificates.key = Setting("TLS_KEY", "");
@@ -96,6 +98,7 @@ int main() {
   const auto created = cachalot::Coordinator::Create(options);
   ExitUnlessOk(created.status());
   cachalot::Coordinator& cluster = **created;
+  if (Setting("FIRST_START", "") == "yes") ExitUnlessOk(cluster.Init(5min));
 
   httplib::Server server;
   // The default, SO_REUSEPORT, would let two replicas share one address.

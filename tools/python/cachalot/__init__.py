@@ -26,7 +26,7 @@ import logging
 import os
 import sys
 from types import TracebackType
-from typing import TYPE_CHECKING, Iterable, Optional, Sequence, Type, Union
+from typing import TYPE_CHECKING, Callable, Iterable, Optional, Sequence, Type, Union
 
 from cachalot import _arguments, _drain, _exit, _library, _native, _process, _watch
 from cachalot._arguments import Address, Duration, Path, Text
@@ -120,6 +120,8 @@ class Member(Locker):
         vote: str = "auto",
         zone: Optional[str] = None,
         leader_zone: Optional[str] = None,
+        insecure: bool = False,
+        await_init: Optional[bool] = None,
     ) -> None:
         """Binds to `bind`, "HOST:PORT", and begins to look for the cluster.
 
@@ -152,6 +154,8 @@ class Member(Locker):
             vote=_arguments.to_bytes(vote),
             zone=_arguments.to_bytes(zone),
             leader_zone=_arguments.to_bytes(leader_zone),
+            insecure=insecure,
+            await_init=0 if await_init is None else 1 if await_init else -1,
         )
         handle = _library.MemberHandle()
         _library.check(
@@ -173,12 +177,24 @@ class Member(Locker):
 
     def connect(self, timeout: Optional[Duration] = None) -> None:
         """Waits until locks can be taken. Not needed: lock() waits by itself."""
+        self._await(_library.C.cachalot_member_connect, timeout)
+
+    def init(self, timeout: Optional[Duration] = 30) -> None:
+        """Lets founders with blank data directories bootstrap, as `cachalot init` does, and returns
+        when the cluster exists. After the timeout, NotGrantedInTime names the founders that are
+        missing. Call it on an operator's word, and not at every start."""
+        self._await(_library.C.cachalot_member_init, timeout)
+
+    def _await(
+        self, call: Callable[[_library.MemberHandle, int], int], timeout: Optional[Duration]
+    ) -> None:
+        """Repeats `call` with short timeouts, so that signals are handled meanwhile."""
         seconds = float("inf") if timeout is None else _arguments.to_seconds(timeout)
         clock = Clock()
         yields = _watch.uses_gevent()
         while True:
             left = round(min(SIGNALS_EVERY_MS, max(0, (seconds - clock.read()) * 1000)))
-            status = _library.C.cachalot_member_connect(self._open(), 1 if yields else left)
+            status = call(self._open(), 1 if yields else left)
             try:
                 return _library.check(status)
             except NotGrantedInTime as error:

@@ -112,6 +112,8 @@ class MemberOptions(_Options):
         ("agent_user", c_char_p),
         ("zone", c_char_p),
         ("leader_zone", c_char_p),
+        ("insecure", c_int32),
+        ("await_init", c_int32),
     ]
 
 
@@ -147,6 +149,7 @@ _FUNCTIONS = {
         [POINTER(MemberOptions), POINTER(c_void_p)],
     ),
     "cachalot_member_connect": (c_int, [c_void_p, c_int64]),
+    "cachalot_member_init": (c_int, [c_void_p, c_int64]),
     "cachalot_member_verify": (c_int, [c_void_p, c_char_p, c_uint64]),
     "cachalot_member_read_log": (c_int32, [c_void_p, c_char_p, c_size_t]),
     "cachalot_member_leave": (c_int, [c_void_p]),
