@@ -243,9 +243,9 @@ class ServiceTest(unittest.TestCase):
             journal.settimeout(PATIENCE_S)
             with start("agent", "--bind=:3", "--bootstrap", "--insecure", "--state-dir=", "--socket", FOLDER / "j",
                        stdout=output, env={**os.environ, "JOURNAL_STREAM": f"{stream.st_dev}:{stream.st_ino}"}) as agent:
-                line = journal.recv(100)
+                line = next(line for line in journal.makefile("rb") if b"insecure" in line)
                 agent.kill()
-        self.assertRegex(line, b"^<4>insecure: --insecure")
+        self.assertRegex(line, b"^<4>insecure: .*--insecure")
 
     def test_a_record_leaves_room_on_a_small_disk(self):
         disk = FOLDER / "small"

@@ -279,10 +279,10 @@ TEST_F(MemoryTest, WithoutAMemoryABirthIsQuarantinedAndSaysHowToAvoidIt) {
   EXPECT_EQ(status.value("state_dir", "-"), "");
   if (!status.value("has_session", false)) {
     EXPECT_THAT(status.value("to_do", ""),
-                AllOf(HasSubstr("wait for"), HasSubstr("--state-dir")));
+                AllOf(HasSubstr("wait for"), HasSubstr("--data-dir")));
   }
   AwaitLine(kReady);
-  EXPECT_THAT(Ask({"status"}), HasSubstr("the agent has no --state-dir"));
+  EXPECT_THAT(Ask({"status"}), HasSubstr("the member has no directory"));
 }
 
 TEST_F(MemoryTest, ADirectoryThatIsInUseIsRefused) {

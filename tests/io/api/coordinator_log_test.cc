@@ -127,7 +127,7 @@ TEST(CoordinatorLogTest, WarnsIfStrangersCouldJoin) {
   for (const bool is_open : {false, true}) {
     Told told;
     CoordinatorOptions options = Founder();
-    if (is_open) options.bind = ":0";
+    options.insecure = is_open;
     options.log = told.Function();
     StartFounder(std::move(options)).reset();
     const std::vector<LogEvent> events = told.Events();

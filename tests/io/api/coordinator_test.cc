@@ -31,6 +31,7 @@ constexpr absl::Duration LongTtl() { return absl::Minutes(10); }
 CoordinatorOptions Member(std::vector<std::string> seeds) {
   CoordinatorOptions options;
   options.bind = "127.0.0.1:0";
+  options.in_memory = true;
   options.seeds = std::move(seeds);
   // Who has only itself as a seed founds a cluster that never ran before.
   options.bootstrap = options.seeds == std::vector<std::string>{options.bind};
@@ -395,7 +396,10 @@ TEST_P(BothModesTest, RefusesWhatBreaksALimit) {
 }
 
 TEST_F(CoordinatorTest, SurvivesGarbageOnItsPort) {
-  Start();
+  // With a key, no garbage would reach the decoder.
+  CoordinatorOptions options = Founder();
+  options.insecure = true;
+  Open(std::move(options));
   const SocketAddress target = ToSocketAddress(member(0).address(), AF_INET);
   const FileDescriptor datagrams(socket(AF_INET, SOCK_DGRAM, 0));
   ASSERT_EQ(
@@ -510,8 +514,11 @@ TEST(CoordinatorCreateTest, SpeaksIpv6) {
 
 TEST(CoordinatorCreateTest,
      AMemberThatListensEverywhereDoesNotAdvertiseLoopback) {
-  const auto seed = Coordinator::Create(Founder()).value();
-  CoordinatorOptions options = Member({seed->address().ToString()});
+  CoordinatorOptions options = Founder();
+  options.insecure = true;
+  const auto seed = Coordinator::Create(options).value();
+  options.bootstrap = false;
+  options.seeds = {seed->address().ToString()};
   options.bind = ":0";
   const auto other = Coordinator::Create(std::move(options));
   ASSERT_TRUE(other.ok()) << other.status();

@@ -390,6 +390,7 @@ TEST_F(EmbeddedCoordinatorTest, SaysThatItsPortIsTaken) {
   CoordinatorOptions options = Founder();
   options.bind = member.address().ToString();
   options.seeds = {options.bind};
+  options.in_memory = true;
   const absl::Status status =
       EmbeddedCoordinator::Create(std::move(options)).status();
   EXPECT_TRUE(absl::IsAlreadyExists(status)) << status;

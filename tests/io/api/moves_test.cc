@@ -50,6 +50,7 @@ class MovesTest : public testing::Test {
   CoordinatorOptions Options(int machine, std::vector<std::string> seeds) {
     CoordinatorOptions options;
     options.bind = At(machine).ToString();
+    options.in_memory = true;
     options.seeds = std::move(seeds);
     options.lookup = names_.lookup();
     options.seed_timing = {.seeking = absl::Milliseconds(50),

@@ -75,6 +75,7 @@ class Installed(AgentTest):
         examples = "".join(re.findall(r"^```python\n(.*?)^```", page, re.M | re.S))
         examples = examples.replace("10.0.0.7:7946", "127.0.0.1:0")
         examples = examples.replace("10.0.0.1:7946", self.agent.address)
+        examples = examples.replace('key_file="key"', "key_file=None")
         said = self.run_here(
             *[sys.executable, "-B", "-c", STAND_INS + examples + ending],
             PYTHONPATH=os.path.abspath("tools/python"),

@@ -62,7 +62,7 @@ TEST(MemoryTextTest, AQuarantineSaysHowLongAndHowToAvoidIt) {
   status.standing.joined = true;
   status.quarantine = absl::Seconds(8);
   EXPECT_THAT(WhatToDo(status),
-              AllOf(HasSubstr("wait for 8s"), HasSubstr("--state-dir"),
+              AllOf(HasSubstr("wait for 8s"), HasSubstr("--data-dir"),
                     HasSubstr("--bootstrap")));
 }
 
