@@ -69,6 +69,15 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
   return driver;
 }
 
+// So the member can later resume from its log with a certificate for its name,
+// as a development agent does that is given --dev-certs.
+void MarkIdsOfNewLog(DriverOptions& driver) {
+  if (!driver.keeps_log || driver.node.name.empty()) return;
+  const uint64_t mark = IdMarkOf(driver.node.name);
+  if (!driver.saved.has_value() || driver.saved->identity.node.low == mark)
+    driver.node.id_mark = mark;
+}
+
 // Whether it is to found a cluster, alone or with others, if it finds none.
 bool IsFounder(const NodeOptions& node, bool remembers_cluster) {
   if (remembers_cluster) return false;
@@ -278,6 +287,7 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
       kept->remembers_cluster() && !options.force_bootstrap;
   DriverOptions driver_options =
       ToDriverOptions(options, seed, endpoints, sorted, *std::move(kept));
+  MarkIdsOfNewLog(driver_options);
   driver_options.node.may_vanish = defaults.may_vanish;
   driver_options.has_thread = threading == Threading::kOwnThread;
   driver_options.busy_poll = options.busy_poll;

@@ -26,18 +26,26 @@ bool MayBootstrap(const Node& node) {
   return std::ranges::contains(options.founders, options.name);
 }
 
-Answer AnswerBootstrapping() {
-  return {.outcome = Outcome::kUnavailable,
-          .text =
-              "the founders have not finished the bootstrap yet; `cachalot "
-              "status` at each of them says what it waits for"};
+Answer AnswerBootstrapping(const Node& node) {
+  std::vector<std::string> others = node.options().founders;
+  std::erase(others, node.options().name);
+  std::string text = "the bootstrap has not finished yet";
+  if (!others.empty()) {
+    absl::StrAppend(&text,
+                    node.options().keeps_log
+                        ? "; see `cachalot status` at "
+                        : "; a founder with its log in memory cannot pass the "
+                          "order on, so give it at one of ",
+                    Escape(absl::StrJoin(others, ", ")));
+  }
+  return {.outcome = Outcome::kUnavailable, .text = std::move(text)};
 }
 
 Answer DescribeExistingCluster(const Node& node) {
   const bool has_leader = !node.leader().IsNone();
   // A bootstrap that has committed nothing may still be abandoned (B4).
   if (!has_leader && node.memory().cluster != node.identity().cluster)
-    return AnswerBootstrapping();
+    return AnswerBootstrapping(node);
   const bool is_closed = node.now().fast < node.client().quarantine_end();
   const bool is_settled =
       has_leader ? node.client().has_session() || is_closed
@@ -119,7 +127,7 @@ Answer AnswerInit(const Node& node) {
   }
   if (std::string missing = DescribeMissingFounders(node); !missing.empty())
     return {.outcome = Outcome::kUnavailable, .text = std::move(missing)};
-  return AnswerBootstrapping();
+  return AnswerBootstrapping(node);
 }
 
 }  // namespace cachalot

@@ -121,6 +121,18 @@ Answer CannotRecover(std::string why) {
   return {.outcome = Outcome::kRefused, .text = std::move(why)};
 }
 
+// Empty unless a member without a leader has dropped messages that it could not
+// authenticate. Its cluster may then be running, and need no recovery.
+std::string DescribeKeyMismatch(const Node& node,
+                                const TransportStats& transport) {
+  if (!node.leader().IsNone() ||
+      transport.streams_unproven + transport.datagrams_unproven == 0)
+    return "";
+  return "this member has dropped messages that lack its key or a certificate: "
+         "if the other members are running, give it their --key-file or "
+         "authority, or --insecure if they have neither";
+}
+
 // For Recovery::kNothingLost.
 std::string AdviseBlankMember(const Node& node) {
   const OrderStatus awaited = DescribeAwaitedOrder(node.FindAwaitedOrder());
@@ -238,6 +250,8 @@ AgentStatus NodeDriver::Status() {
     status.awaits_values = node.options().keeps_log &&
                            node.table().restore().closed_until != ClusterTime();
   }
+  if (std::string keys = DescribeKeyMismatch(node, transport); !keys.empty())
+    status.problems.push_back(std::move(keys));
   // The other cluster has a report of its own.
   if (awaited.kind != AwaitedOrder::Kind::kNone &&
       awaited.kind != AwaitedOrder::Kind::kDissolution) {
@@ -369,6 +383,10 @@ Answer NodeDriver::Recover(bool is_confirmed) {
         &answer.text, "\nIf an upgrade to release ", kVersion,
         " is pending or held, it cannot be rolled back afterwards.");
   }
+  if (const std::string keys = DescribeKeyMismatch(node, transport_stats());
+      !keys.empty()) {
+    absl::StrAppend(&answer.text, "\nWARNING: ", keys, ".");
+  }
   if (const Address newcomer = node.Diagnose().newcomer; !newcomer.IsNone()) {
     absl::StrAppend(&answer.text, "\nIf the cluster at ", newcomer.ToString(),
                     " still answers, this member joins it instead, and writes "
@@ -392,7 +410,12 @@ Answer NodeDriver::Dissolve(absl::string_view into, bool is_confirmed) {
 
 Answer NodeDriver::Init() {
   Answer answer = AnswerInit(node());
-  if (answer.outcome == Outcome::kUnavailable) Learn(InitOrdered{});
+  if (answer.outcome != Outcome::kUnavailable) return answer;
+  if (const std::string keys = DescribeKeyMismatch(node(), transport_stats());
+      !keys.empty()) {
+    absl::StrAppend(&answer.text, "; ", keys);
+  }
+  Learn(InitOrdered{});
   return answer;
 }
 

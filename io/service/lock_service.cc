@@ -97,7 +97,8 @@ Answer RefuseToLeave(absl::string_view reason) {
   return Refused(
       Outcome::kRefused,
       absl::StrCat("the member stays and keeps its vote, because ", reason,
-                   "; retry when the others answer, or risk the quorum with "
+                   "; retry when other members that may vote answer, or risk "
+                   "the quorum with "
                    "`cachalot leave --force`"));
 }
 

@@ -67,8 +67,23 @@ class DevAgentTest(unittest.TestCase):
         self.assertIn(f"{self.socket}.data", self.start())
         self.assertEqual(self.local("try", "KEY").returncode, 1)
         self.stop()
-        self.start("--state-dir=")
+        self.start("--dev-certs", self.certs, "--clients", free_address())
+        self.assertEqual(self.local("try", "KEY").returncode, 1)
+        self.stop()
+        self.assertIn("forgets", self.start("--state-dir="))
         self.assertEqual(self.local("try", "KEY").returncode, 0)
+
+    def test_it_waits_out_a_quarantine(self):
+        self.start()
+        self.assertEqual(self.local("try", "KEY", "--ttl", "10m").returncode, 0)
+        self.assertEqual(self.local("leave", "--force").returncode, 0)
+        self.agent.wait(PATIENCE_S)
+        agent = self.enterContext(subprocess.Popen(self.agent.args, stderr=subprocess.PIPE, env={
+            "CACHALOT_AGENT": self.socket, "HOME": self.private}))
+        self.addCleanup(agent.kill)
+        self.assertRegex(agent.stderr.readline(), b"waiting: .*quarantine")
+        self.assertEqual(self.local("end-quarantine", "--yes").returncode, 0)
+        self.assertEqual(self.local("lock", "KEY", "--wait", "50s").returncode, 0)
 
     def test_the_example_of_the_help_works_when_it_is_pasted_whole(self):
         example = run(PROGRAM, "--help").stdout.split("Example:\n")[1].split("\n\n")[0]

@@ -118,6 +118,19 @@ class OrdersTest(RunbookTest):
         self.succeed(first, "init", "--timeout", "50s")
         self.assertTrue(first.ask("status")["has_leader"])
 
+    def test_init_at_a_founder_in_memory_names_the_others(self) -> None:
+        other, _ = (self.start_member(name) for name in FOUNDERS[1:])
+        with Agent(PROGRAM, self.folder, "n1", "--state-dir=", "--founders", ",".join(FOUNDERS),
+                   join=other) as first:
+            await_true("the advice",
+                       lambda: "one of n2, n3" in first.run("init", "--timeout", "1s").stdout)
+
+    def test_status_and_init_name_a_key_that_differs(self) -> None:
+        first = self.start_member("n1")
+        self.start_member("n2", "--insecure")
+        await_true("the report", lambda: "--insecure" in str(first.ask("status")["problems"]))
+        self.assert_refused(first.run("init", "--timeout", "1s"), 4, "--insecure")
+
     def test_init_waits_for_an_agent_that_is_starting(self) -> None:
         init = self.enterContext(subprocess.Popen(
             [PROGRAM, "init", "--timeout", "50s", "--agent", self.folder / "n1.sock"]))

@@ -68,6 +68,10 @@ class EndSignal {
   }
   // Readable once it was raised.
   int fd() const { return fd_.get(); }
+  bool is_raised() const {
+    pollfd wanted = {.fd = fd_.get(), .events = POLLIN, .revents = 0};
+    return poll(&wanted, 1, 0) == 1;
+  }
   // Whatever else comes.
   absl::Status Await() {
     pollfd wanted = {.fd = fd_.get(), .events = POLLIN, .revents = 0};
@@ -172,6 +176,20 @@ bool AwaitShutdown(Coordinator& coordinator, const EndSignal& end,
   }
 }
 
+// False if the agent is to end first. The directory of a development agent can
+// have a cluster that begins with a quarantine.
+bool AwaitReady(Coordinator& coordinator, const EndSignal& end) {
+  const WaitDeadline quiet = WaitDeadline::After(absl::Seconds(2));
+  bool has_explained = false;
+  while (true) {
+    const absl::Status ready = coordinator.Connect(absl::Milliseconds(100));
+    if (!absl::IsDeadlineExceeded(ready)) return ready.ok();
+    if (Interrupted() || end.is_raised()) return false;
+    if (quiet.has_passed() && !std::exchange(has_explained, true))
+      Complain(absl::StrCat("waiting: ", ready.message()));
+  }
+}
+
 // Runs a member until it has left, or was stopped without leaving.
 absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
   EndSignal end;  // outlives the coordinator, which raises it
@@ -203,9 +221,9 @@ absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
   if (!coordinator.ok()) return AboutFile(coordinator.status());
   if (chores.options.dev) {
     absl::Status ready = chores.dev_files.Export(chores.options);
-    if (ready.ok()) ready = (*coordinator)->Connect(absl::Seconds(10));
     if (!ready.ok()) return ready;
-    WriteOutput(DescribeDevAgent(chores.options)).IgnoreError();
+    if (AwaitReady(**coordinator, end))
+      WriteOutput(DescribeDevAgent(chores.options)).IgnoreError();
   }
   const bool is_over = AwaitShutdown(**coordinator, end, manager, chores);
   manager.Tell("STOPPING=1");

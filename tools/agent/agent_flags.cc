@@ -192,10 +192,8 @@ void AddProtocolFlags(CLI::App& command, AgentOptions& options) {
   const std::string usual_group = command.option_defaults()->get_group();
 
   command.option_defaults()->group("Leases");
-  AddDuration(
-      command, "--session-ttl", lease.session_ttl,
-      "if the agent fails, the locks of plain `lock` and `try` commands become "
-      "free after this time; others last for their leases");
+  AddDuration(command, "--session-ttl", lease.session_ttl,
+              "the agent's own lease; a longer one survives longer partitions");
   AddDuration(command, "--request-timeout", lease.request_timeout,
               "the timeout of a renewal, release or list");
   AddDuration(command, "--leave-timeout", lease.leave_timeout,

@@ -231,7 +231,7 @@ absl::Status DevFiles::Export(const AgentOptions& options) const {
 std::string DescribeDevAgent(const AgentOptions& options) {
   const std::string socket = ShellWord(options.socket);
   std::string text = absl::Substitute(
-      R"(Cachalot is ready for development. Its locks and values outlast a restart; to begin anew, remove its data.
+      R"(Cachalot is ready for development.
 
   Page     http://$0/
   Socket   export CACHALOT_AGENT=$1
@@ -247,8 +247,9 @@ std::string DescribeDevAgent(const AgentOptions& options) {
   HTTP     curl --unix-socket $1 -d '{"key": "KEY", "ttl": "30s"}' http://localhost/v1/acquire
 )",
       options.monitor.http, socket,
-      options.data_dir.empty() ? "none is stored"
-                               : ShellWord(options.data_dir));
+      options.data_dir.empty()
+          ? "none, so a restart forgets all locks and values"
+          : ShellWord(options.data_dir) + " (remove it to begin anew)");
   if (options.dev_certs.empty()) return text;
   return text + absl::Substitute(
                     R"(

@@ -484,7 +484,7 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
                        "and its locks are held until their leases expire.",
                        "cachalot stop --port 7947");
   stop.add_flag("--force", admin.force,
-                "stop even if the quorum is lost; without --data-dir, that "
+                "stop even if the quorum is lost; with the log in memory, that "
                 "ends the cluster");
   stop.callback([&line] { line.exit_code = Stop(line.client, line.admin); });
 

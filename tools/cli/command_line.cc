@@ -89,7 +89,8 @@ void AddMonitor(CLI::App& app, CommandLine& line) {
       app, "monitor",
       "Serve metrics, health checks and a web page for an agent\n\nThe routes "
       "are /metrics (Prometheus), /healthz (200 if the agent answers), /readyz "
-      "(200 if locks can be acquired) and /. There is no authentication.",
+      "(200 if locks can be acquired) and, with --page, /. There is no "
+      "authentication.",
       "cachalot monitor --http localhost:7980");
   AddAgentOptions(command, line.client);
   AddHttpFlags(command, line.monitor, "Options");
