@@ -18,6 +18,8 @@ use_release() {
   local -a inside=(env -i "${variables[@]}" "$(command -v unshare)" --root bundle/rootfs
     --setuid "$(jq .process.user.uid bundle/config.json)"
     --setgid "$(jq .process.user.gid bundle/config.json)")
+  [[ "$("${inside[@]}" "${entry[@]}")" == *Usage* ]]
+  entry=("${entry[0]}" agent --dev)
   "${inside[@]}" "${entry[@]}" > agent.log &
   timeout 60 sh -c 'until grep CACHALOT_CLIENT_CERT agent.log; do sleep 0.05; done'
   [[ "$("${inside[@]}" cachalot run inside -- sh -c 'id -un')" == cachalot ]]

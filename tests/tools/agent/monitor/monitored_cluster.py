@@ -89,7 +89,8 @@ class MonitoredCluster(contextlib.ExitStack):
             self.callback(output_of, "umount", "-n", "--lazy", disk)
             self.agents.append(self.enter_context(Agent(
                 program, self.folder, name, "--founders", ",".join(NAMES), "--http", target,
-                "--data-dir", disk / "data", "--await-init=false", "--page", address=next(ADDRESSES),
+                "--data-dir", disk / "data", "--await-init=false", "--page",
+                address=next(ADDRESSES),
                 join=self.agents[0] if self.agents else None)))
         self.await_spare_voter()
 
