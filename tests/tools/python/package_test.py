@@ -80,6 +80,7 @@ class Installed(AgentTest):
             *[sys.executable, "-B", "-c", STAND_INS + examples + ending],
             PYTHONPATH=os.path.abspath("tools/python"),
             CACHALOT_LIBRARY=os.environ["CACHALOT_LIBRARY"],
+            HOME=pathlib.Path.home(),  # which has the agent's key
         )
         return " ".join(re.findall(r"^\W?(\w+)", said, re.M))
 
