@@ -98,7 +98,7 @@ int main() {
   const auto created = cachalot::Coordinator::Create(options);
   ExitUnlessOk(created.status());
   cachalot::Coordinator& cluster = **created;
-  if (Setting("FIRST_START", "") == "yes") ExitUnlessOk(cluster.Init(5min));
+  if (Setting("FIRST_START", "") == "yes") ExitUnlessOk(cluster.Init());
 
   httplib::Server server;
   // The default, SO_REUSEPORT, would let two replicas share one address.
