@@ -56,10 +56,14 @@ void EmbeddedCron::NoteExit(HostId host) {
 void EmbeddedCron::CarryOut(World& world) {
   scheduler_->OnTime(Now(world));
   for (const StartRun& run : std::exchange(scheduler_->output().starts, {})) {
-    if (!ticks_.insert(run.tick).second)
+    if (ticks_.contains(run.tick))
       judge_.Complain(
           world, host_,
           Say("the tick ", absl::ToUnixMillis(run.tick), " runs twice"));
+    // A fast clock that leaps ahead looks like a wall clock that was set back,
+    // so the runner is ahead until its next comparison. A successor cluster
+    // knows nothing of the ticks that such a runner has started early.
+    if (run.tick <= world.wall_time()) ticks_.insert(run.tick);
     scheduler_->OnRunEnded(Now(world), run.job, 0);
     scheduler_->OnLockUnused(Now(world), run.job);
   }
